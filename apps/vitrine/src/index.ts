@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 // The global timers may be jsdom's, which return numbers, or a test's fake ones.
 import { clearTimeout, setTimeout } from "node:timers";
+import { closest } from "../../../packages/core/src/did-you-mean.ts";
 import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
@@ -104,6 +105,15 @@ export interface SecuredVitrine extends RunningVitrine {
   createPageToken(options: PageTokenOptions): Promise<string>;
 }
 
+const OPTIONS: readonly (keyof VitrineOptions)[] = [
+  "brokers",
+  "settings",
+  "topics",
+  "init",
+  "allowOrigins",
+  "secure",
+  "startTimeoutMs",
+];
 /** A starting cluster reports every 10 s, and limits its own waits. */
 const SILENCE_MAX_MS = 120_000;
 const STOP_TIMEOUT_MS = 10_000;
@@ -117,6 +127,12 @@ export function startVitrine(options: VitrineOptions & { readonly secure: true }
  */
 export function startVitrine(options?: VitrineOptions): Promise<RunningVitrine>;
 export async function startVitrine(options: VitrineOptions = {}): Promise<RunningVitrine> {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.some((option) => option === name));
+  if (unknown !== undefined) {
+    const nearest = closest(unknown, OPTIONS);
+    const advice = nearest ? `did you mean ${nearest}?` : `its options are ${OPTIONS.join(", ")}`;
+    throw new TypeError(`startVitrine() has no option ${unknown}; ${advice}`);
+  }
   const { brokers = 1, settings = {}, topics = [], allowOrigins = simulatedOrigins(), init, startTimeoutMs } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`), ...allowOrigins.map((origin) => `--allow-origin=${origin}`));

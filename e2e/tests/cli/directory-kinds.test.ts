@@ -352,7 +352,7 @@ test("LR6 restart keeps a host's options, and stops nothing that it cannot start
   expect(await succeed("topics", "list", "--data-dir", dir)).toContain("of-host");
   await succeed("down", "--data-dir", dir);
   // The restarted host wrote this from its own arguments and variables.
-  const reused = /^0 Reusing VITRINE_SET_NUM_PARTITIONS --allow-origin https:..page.test\n.*The host is ready/s;
+  const reused = /^0 .*settings: VITRINE_SET_NUM_PARTITIONS=7 --allow-origin https:..page.test.*The host is ready/s;
   expect(await restart()).toMatch(reused);
 });
 

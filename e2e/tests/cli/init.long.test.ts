@@ -41,7 +41,7 @@ test("the examples of init.md run as printed", async () => {
   expect(existsSync(join(dir, "data"))).toBe(false);
 });
 
-test("with three brokers and --detach, a second start only warns of differences", async () => {
+test("with three brokers and --detach, an edited declaration fails the start and changes nothing", async () => {
   const records = Array.from({ length: 9 }, (_, n) => ({ key: `k${n}`, value: n }));
   const connector = { "connector.class": "FileStreamSink", topics: "kept", file: join(dir, "kept.txt") };
   const declare = (orders: object, config: object) => ({
@@ -52,7 +52,7 @@ test("with three brokers and --detach, a second start only warns of differences"
     schemas: [{ subject: "other", schema: '"string"' }],
     connectors: [{ name: "sink", config }],
   });
-  const up = async (content: object) => {
+  const up = async (content: object, code = 0) => {
     const args = [
       "--port",
       "0",
@@ -64,8 +64,8 @@ test("with three brokers and --detach, a second start only warns of differences"
       initFile("three.json", content),
     ];
     const started = await run(["up", "--detach", ...args]);
-    expect(started.code, started.stderr).toBe(0);
-    return { ...started, url: /(http:\S+)\/\?ticket/.exec(started.stdout)![1]! };
+    expect(started.code, started.stderr).toBe(code);
+    return { ...started, url: /(http:\S+)\/\?ticket/.exec(started.stdout)?.[1] ?? "" };
   };
   const down = () => run(["down", "--data-dir", "three"]);
   const snapshot = (url: string) =>
@@ -82,11 +82,12 @@ test("with three brokers and --detach, a second start only warns of differences"
     const before = await snapshot(first.url);
     await down();
 
-    const changed = { partitions: 1, config: { "retention.ms": 1 }, records: [...records, { value: "new" }] };
-    const second = await up(declare(changed, { ...connector, topics: "emptied" }));
+    const changed = await up(declare({ partitions: 3, config: { "retention.ms": 1 } }, connector), 1);
+    expect(changed.stderr).toMatch(/three\.json:3:3: topics\[0\]: .*retention\.ms.*--forget init/);
+    const other = await up(declare({ partitions: 3 }, { ...connector, topics: "emptied" }), 1);
+    expect(other.stderr).toContain("connector sink exists and differs in topics.");
+    const second = await up(declare({ partitions: 3, records: [...records, { value: "new" }] }, connector));
     expect(second.stdout).not.toMatch(/Created|Wrote|Registered/);
-    expect(second.stderr).toMatch(/three\.json:3:3: topics\[0\]: .*retention\.ms.*left unchanged/);
-    expect(second.stderr).toContain("connector sink exists and differs in topics.");
     expect(await snapshot(second.url)).toEqual(before);
     expect(await values(second.url, "emptied")).toBe("");
   } finally {
@@ -164,6 +165,10 @@ test.each([Number.NaN, Buffer.from("a")])(
   },
 );
 
+test("startVitrine() rejects an unknown option", async () => {
+  await expect(startVitrine({ topic: ["t"] } as object)).rejects.toThrow("no option topic; did you mean topics?");
+});
+
 async function sqlWarnings(url: string, send = fetch): Promise<string[]> {
   const declared = await loadDeclared({ init: join(dir, "pipeline.yaml") });
   if (!declared.ok) throw new Error(declared.message);
@@ -197,14 +202,20 @@ test("a failed start, a kill and an edit neither repeat nor lose SQL statements 
   killed.child.kill("SIGKILL");
   expect((await killed.finished).stderr).not.toContain("differs");
 
-  const widened = "CREATE STREAM late (n INT, m INT) WITH (KAFKA_TOPIC='numbers', VALUE_FORMAT='DELIMITED');";
-  declare("WHERE total > 0", rows, `${widened} INSERT INTO late (m) VALUES (1);`);
+  declare("WHERE total > 0", rows);
+  expect(await run(up)).toMatchObject({ code: 1, stderr: expect.stringContaining("same source and target") });
+  // The kill may have interrupted a row, which fails one start (IN13).
+  declare("", rows);
+  const settling = start(up);
+  const hasSettled = () => /interrupted at this row|ticket=/.test(settling.stdout() + settling.stderr());
+  await waitFor(hasSettled, { what: settling.stdout, everyMs: 100 });
+  settling.child.kill("SIGINT");
+  await settling.finished;
   await using cluster = await startCluster({ dataDir, args });
   expect(await values(cluster.url, "numbers")).toBe(`${rows.join("\n")}\n`);
   const listed = await text(`${cluster.url}/sql`, { method: "POST", body: "SHOW QUERIES;" });
   expect(JSON.parse(listed).queries).toHaveLength(2);
   expect(JSON.parse(await text(`${cluster.url}/queues/review`))).toMatchObject({ settings: { max_deliveries: 3 } });
-  await expect.poll(() => cluster.output).toMatch(/same source and target.*LATE exists and differs.*It was skipped/s);
 
   // Further starts run in this process, which can fail at an exact request.
   declare("", [31]);
@@ -214,9 +225,10 @@ test("a failed start, a kill and an edit neither repeat nor lose SQL statements 
     JSON.stringify(init).includes("(32)") ? Promise.reject(new Error("crash")) : fetch(url, init);
   await expect(sqlWarnings(cluster.url, crashing)).rejects.toThrow("crash");
   await text(`${cluster.url}/topics/numbers/values`, { method: "POST", body: "0" });
-  expect(await sqlWarnings(cluster.url)).toEqual([expect.stringMatching(/^more\.sql:5: .* interrupted at this row/)]);
+  await expect(sqlWarnings(cluster.url)).rejects.toThrow(/^more\.sql:5: .* interrupted at this row/);
   await text(`${cluster.url}/sql`, { method: "POST", body: "DROP STREAM copies CASCADE;" });
-  expect(await sqlWarnings(cluster.url)).toEqual([expect.stringContaining("more.sql:3: this query was terminated")]);
+  expect(await sqlWarnings(cluster.url)).toEqual([]);
+  expect(await text(`${cluster.url}/sql`, { method: "POST", body: "SHOW QUERIES;" })).not.toContain("INSERT");
 });
 
 test("IN10 IN11 on a secured cluster, a query and a queue see seeded CSV rows, also after reset()", async () => {

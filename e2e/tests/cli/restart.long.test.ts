@@ -1,4 +1,4 @@
-/** `vitrine restart`, and the advice of a start that lacks options. The tests continue with one cluster. */
+/** `vitrine restart`, and the stored settings. The tests continue with one cluster. */
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
@@ -33,7 +33,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test("a restart from another directory keeps addresses, options and variables, and repeats no --topic", async () => {
+test("a restart from another directory keeps addresses, options and variables, and repeats --topic", async () => {
   const [before, { pid }] = [addresses(), ready()];
   await succeed("topics delete once");
   mkdirSync(join(dir, "other"));
@@ -46,7 +46,7 @@ test("a restart from another directory keeps addresses, options and variables, a
   ).toContain("ready");
   expect(ready().pid).not.toBe(pid);
   expect([addresses(), await statusFor(PAGE)]).toEqual([before, 200]);
-  expect((await succeed("topics create once")).stdout).toContain("Created topic once (4 partitions");
+  expect(await (await fetch(`${ready().gateway}/topics/once`)).json()).toMatchObject({ partitions: { length: 4 } });
 });
 
 test.each([
@@ -55,7 +55,7 @@ test.each([
   ["--init missing", "Cannot read"],
   ["--controllers 3", "fixed at its first start"],
   ["--secure --tls-cert missing", "missing"],
-  ["--forget prot", "the remembered options are: port"],
+  ["--forget prot", "did you mean port?"],
   ["--topic wide:1:2", "exceeds the broker count, 1"],
   ["--data-dir dtaa", "dtaa does not exist"],
   ["broker 1", "POST /brokers/ID/restart"],
@@ -76,13 +76,13 @@ test("a start that fails prints the command that recovers, which survives a clos
   expect(await statusFor(PAGE)).toBe(200);
 });
 
-test("the command that a forgetful start prints restores its options", async () => {
+test("a plain up keeps the settings of the data, and so does a backup", async () => {
   await succeed("down");
-  const { stderr } = await succeed("up --detach --port 0");
-  const advice = /To use them again: (.*)/.exec(stderr)![1]!;
-  expect(await shell(advice.replace(/npx .*?vitrine restart/, "npx vitrine restart"), dir)).toMatchObject({ code: 0 });
+  await succeed("up --detach --port 0 --ready-file ready.json");
   expect(await statusFor(PAGE)).toBe(200);
   expect((await succeed("topics create later")).stdout).toContain("4 partitions");
+  await succeed("backup copy");
+  expect(readFileSync(join(dir, "copy/start-settings.json"), "utf8")).toContain('"VITRINE_SET_NUM_PARTITIONS": "4"');
 });
 
 test("a killed cluster restarts in the foreground, and a given option replaces the remembered one", async () => {
@@ -101,7 +101,8 @@ test("a stopped cluster restarts without a forgotten option, and replaces only t
   await using gateway = createServer().listen(pickedPorts[0], "127.0.0.1");
   await using sql = createServer().listen(pickedPorts[1], "127.0.0.1");
   await Promise.all([once(gateway, "listening"), once(sql, "listening")]);
-  const { stderr } = await succeed("restart --forget allow-origin");
+  const { stderr } = await succeed("restart --forget allow-origin --forget num.partitions");
+  expect((await succeed("topics create last")).stdout).toContain("1 partition");
   expect(stderr).toContain(`Other ports replace ${pickedPorts.join(", ")};`);
   expect([ready().ksql, await statusFor("http://b.test")]).toEqual([expect.any(String), 403]);
 });

@@ -149,7 +149,7 @@ test.each([[[]], [["--detach"]]])("an invalid setting ends the start and leaves 
   expect(left).toEqual([]);
 });
 
-test("an unknown setting is reported in the start-up output", () => {
+test("an unknown setting fails the start", () => {
   const run = vitrineIn({ ...process.env, VITRINE_SET_NUM_PARTITONS: "3", VITRINE_SET_NUM_PARTITIONS: "3" }, [
     "exec",
     "--",
@@ -157,8 +157,8 @@ test("an unknown setting is reported in the start-up output", () => {
     "--version",
   ]);
   expect([run.status, run.output.match(/^vitrine: .*/gm)]).toEqual([
-    0,
-    ["vitrine: VITRINE_SET_NUM_PARTITONS is ignored: it is not a known broker setting."],
+    1,
+    [expect.stringContaining("_PARTITONS is not a broker setting; did you mean VITRINE_SET_NUM_PARTITIONS?")],
   ]);
 });
 

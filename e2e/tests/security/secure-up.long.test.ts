@@ -119,7 +119,7 @@ test("settings alone secure the gateway and the services too", async () => {
 test("a restart cannot lose a security variable unnoticed", async () => {
   const dataDir = join(dir, "variables");
   const reserved = { VITRINE_SET_VITRINE_ADMIN_RESOURCES: "TOPIC:audit" };
-  const env = { ...reserved, VITRINE_SET_VITRINE_OIDC_ALLOWED_GROUPS: "staff", VITRINE_SET_VITRINE_OIDC_TYPO: "x" };
+  const env = { ...reserved, VITRINE_SET_VITRINE_OIDC_ALLOWED_GROUPS: "staff" };
   await (await startCluster({ dataDir, secure: true, args: ONE, env })).stop();
   expect(await failedStart("--data-dir", dataDir)).toContain(
     "VITRINE_REMOVE_SETTINGS=vitrine.admin.resources,vitrine.oidc.allowed.groups.",

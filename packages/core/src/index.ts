@@ -42,6 +42,7 @@ export { parseProperties } from "./properties.ts";
 export * from "./random.ts";
 export * from "./releases.ts";
 export * from "./reusable-memory.ts";
+export * from "./service-resources.ts";
 export * from "./schemas-topic.ts";
 export * from "./side-effects.ts";
 export * from "./text.ts";

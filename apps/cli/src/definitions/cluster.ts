@@ -18,6 +18,7 @@ import {
 
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
 const TOPIC = "create this topic if it is missing, as NAME[:PARTITIONS[:REPLICATION]]; repeatable";
+const FORGET = "return a stored option or setting to its default, such as allow-origin or log.retention.ms; repeatable";
 const INIT =
   "YAML or JSON file of topics, schemas, records, SQL, queues, connectors, users and ACLs (default: $VITRINE_INIT)";
 
@@ -40,6 +41,7 @@ export function defineClusterCommands(program: Command): void {
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT);
   withServiceOptions(up)
+    .option("--forget <name>", FORGET, collect)
     .option("--ready-file <file>", "write addresses, process IDs and the token to this file once the cluster is ready")
     .option("--detach", "run in the background and return once the cluster is ready; `vitrine down` stops it")
     .option("--json", JSON_PROGRESS)
@@ -186,7 +188,7 @@ function defineRestart(program: Command, up: Command): void {
         "accepts those of `host`.",
     )
     .option("--data-dir <dir>", "the cluster's data directory, or a host's", "data")
-    .option("--forget <name>", "drop a remembered option or variable, such as allow-origin; repeatable", collect)
+    .option("--forget <name>", FORGET, collect)
     .option("--no-detach", "run in the foreground")
     .option("--json", JSON_PROGRESS)
     .allowExcessArguments()

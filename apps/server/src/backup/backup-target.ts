@@ -12,6 +12,7 @@ import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts"
 import { errorCodeOf } from "../outcome.ts";
 import { createAtomically, writeAtomically } from "../data-directory/atomic-file.ts";
 import { ignoreClusterFiles } from "../data-directory/own-files.ts";
+import { STORED_SETTINGS_FILE } from "../data-directory/stored-settings.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 import { protectBackup, PROTECTION_FILE, RESTORE_MARK, writeRestoreMark } from "./restore-mark.ts";
 
@@ -102,9 +103,16 @@ export class BackupTarget {
 
   /** Removes what this backup wrote, the placeholder last. */
   discard(): void {
-    const files = ["charts.ndjson", RESTORE_MARK, PROTECTION_FILE, NOTICE_FILE, GIT_IGNORE_FILE, "cluster.json"].map(
-      (name) => join(this.#path, name),
-    );
+    const files = [
+      "charts.ndjson",
+      STORED_SETTINGS_FILE,
+      SECURITY_DIRECTORY,
+      RESTORE_MARK,
+      PROTECTION_FILE,
+      NOTICE_FILE,
+      GIT_IGNORE_FILE,
+      "cluster.json",
+    ].map((name) => join(this.#path, name));
     try {
       for (const path of [...this.#nodes, ...files]) rmSync(path, { recursive: true, force: true });
       removeEmpty(this.#path, this.#created);

@@ -1,5 +1,6 @@
 /** What `vitrine backup`, a host's broker and its snapshot process exchange (SPEC.md). */
 import { join } from "node:path";
+import { STORED_SETTINGS_FILE } from "../data-directory/stored-settings.ts";
 import { UNIT_FILE } from "../host/systemd-unit.ts";
 
 /** The methods of `CutNode`, then the transfer. */
@@ -26,7 +27,13 @@ export interface SnapshotListing {
 }
 
 /** The files that an operator may have edited on a host. */
-export const HOST_FILES = ["broker.json", "gateway.json", UNIT_FILE];
+export const HOST_FILES = [
+  "broker.json",
+  "gateway.json",
+  UNIT_FILE,
+  STORED_SETTINGS_FILE,
+  "security/required-settings.json",
+];
 
 /** Either side gives up after this long without progress. */
 export const IDLE_MS_MAX = 120_000;

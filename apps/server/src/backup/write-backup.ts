@@ -9,6 +9,7 @@ import { nodesOf } from "../data-directory/data-directory.ts";
 import { hasNodeData } from "../data-directory/node-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
+import { copySettings } from "../up/recall-settings.ts";
 import { BackupTarget } from "./backup-target.ts";
 import { checkComplete } from "./check-complete.ts";
 import { partitionList } from "./partition-list.ts";
@@ -71,6 +72,7 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     }
     if (existsSync(join(from, "charts.ndjson"))) copyFileSync(join(from, "charts.ndjson"), join(to, "charts.ndjson"));
     if (cluster.isSecured) copySecurityFiles(from, target.privateDirectory(SECURITY_DIRECTORY));
+    copySettings(from, to);
     signal.throwIfAborted();
     // The copy's metadata lists the original brokers' addresses until its own brokers have registered. With the same
     // secret, they would replicate from the original cluster and send transaction markers to it.

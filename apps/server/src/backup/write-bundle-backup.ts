@@ -5,6 +5,7 @@ import type { ClusterReply } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { cutNodes } from "@vitrine/storage/sqlite/backup";
 import { readIfExists } from "../data-directory/atomic-file.ts";
+import { settingsForCopy, STORED_SETTINGS_FILE, type StoredSettings } from "../data-directory/stored-settings.ts";
 import { CONFIG_DIR } from "../node/config.ts";
 import { startNewHistory } from "../quorum/restore.ts";
 import { type BundleDirectory, openBundleDirectory } from "../secure/bundle-directory.ts";
@@ -110,7 +111,10 @@ function writeHostFiles(dir: string, { hostFiles, unreadable }: SnapshotListing,
   for (const name of unreadable) warn(`${join(dir, "data", name)} is damaged, and is copied as it is.`);
   for (const [at, name] of HOST_FILES.entries()) {
     const [path, text = null] = [join(dir, name), hostFiles[at]];
-    if (text !== null) writePrivate(path, name.endsWith(".json") ? withOwnPaths(text, path, warn) : text);
+    if (text === null) continue;
+    if (name === STORED_SETTINGS_FILE)
+      writePrivate(path, JSON.stringify(settingsForCopy(JSON.parse(text) as StoredSettings)));
+    else writePrivate(path, /^(?:broker|gateway)\.json$/.test(name) ? withOwnPaths(text, path, warn) : text);
   }
 }
 

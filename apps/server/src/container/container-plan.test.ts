@@ -72,3 +72,10 @@ test.each([
 ])("%j is rejected", (env, message) => {
   expect(() => planned(env)).toThrow(message);
 });
+
+test("a misspelled setting is rejected, and the other variables of images and Kubernetes are not", () => {
+  const planOf = (name: string) => planContainer(imageSettings({ [name]: "1" }, ""), false);
+  expect(planOf("KAFKA_LOG_RETENTON_MS")).toMatchObject({ message: expect.stringContaining("mean log.retention.ms?") });
+  for (const name of ["KAFKA_HEAP_OPTS", "KAFKA_SERVICE_HOST", "KAFKA_PORT_9092_TCP", "KAFKA_ZOOKEEPER_CONNECT"])
+    expect(planOf(name)).toMatchObject({ value: { ignored: [name] } });
+});

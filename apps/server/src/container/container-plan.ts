@@ -1,5 +1,6 @@
 /** Translates the settings of the `apache/kafka` image into a one-broker `vitrine up`. No I/O. */
-import { checkSetting } from "../node/config.ts";
+import { editDistance } from "@vitrine/core";
+import { checkSetting, nearestSetting, unknownSettingMessage } from "../node/config.ts";
 import { type Outcome, failure } from "../outcome.ts";
 import type { ImageSettings } from "./image-settings.ts";
 import { NODE_SETTINGS, type NodePlan, planNode } from "./node-plan.ts";
@@ -17,6 +18,12 @@ const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
   ["alter.config.policy.class.name", "Vitrine cannot run Java plugins"],
 ]);
 
+/**
+ * Images, Java plugins and Kubernetes put many other names into `KAFKA_*`, such as KAFKA_HEAP_OPTS and
+ * KAFKA_SERVICE_HOST, so only a name that is almost a setting's is rejected.
+ */
+const isMisspelling = (name: string, nearest: string) => editDistance(name, nearest) <= (name.length < 12 ? 1 : 2);
+
 export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolean): Outcome<ContainerPlan> {
   const node = planNode(settings);
   if (!node.ok) return node;
@@ -29,7 +36,9 @@ export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolea
     if (reason !== undefined) return failure(`${source} is not supported: ${reason}. Remove it to start without it.`);
     const checked = checkSetting(name, value);
     if (!checked.ok) return failure(`${source}: ${checked.message}.`);
-    if (checked.effect !== "unknown") properties.set(name, value);
+    const nearest = checked.effect === "unknown" ? nearestSetting(name) : undefined;
+    if (nearest !== undefined && isMisspelling(name, nearest)) return failure(unknownSettingMessage(source, nearest));
+    if (checked.effect === "applied" || checked.effect === "none") properties.set(name, value);
     if (checked.effect !== "applied") ignored.push(source);
   }
   addDefaultListeners(properties, hasAdvertisedHost);

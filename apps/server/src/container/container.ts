@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
 import { refusalOfUp } from "../data-directory/directory-advice.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
-import { environmentSettings } from "../node/config.ts";
+import { checkVariableNames, environmentSettings } from "../node/config.ts";
+import { variableOf } from "../node/setting-variables.ts";
 import { createProgress } from "../up/progress.ts";
+import { forgetSettings, recallSettings } from "../up/recall-settings.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
 import { up } from "../up/up.ts";
 import { planContainer } from "./container-plan.ts";
@@ -51,22 +53,26 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
   const secure = variable === "true" ? { secure: true } : {};
   const volume = readVolume(dataDir);
   if (!volume.ok) return fail(volume.message);
+  for (const checked of [checkVariableNames(process.env), await forgetSettings(raw.forget)])
+    if (!checked.ok) return fail(checked.message);
+  // Variables that are already set take precedence.
+  const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
+  const recalled = await recallSettings(dataDir, raw, { ...variables, ...process.env });
+  if (!recalled.ok) return fail(recalled.message);
   const member = planMember({
     ...plan.value,
-    properties: new Map([...properties, ...environmentSettings(process.env)]),
-    raw: { ...secure, ...raw },
+    properties: new Map([...properties, ...environmentSettings({ ...recalled.value.variables, ...process.env })]),
+    raw: { ...secure, ...recalled.value.raw },
     secret: process.env[SECRET_VARIABLE]?.trim() || null,
     hostname: hostname(),
     volume: volume.value,
   });
   if (!member.ok) return fail(member.message);
   if (member.value !== null) {
-    const started = await (await import("./member/run-member.ts")).runMember(member.value, raw, progress);
+    const started = await (await import("./member/run-member.ts")).runMember(member.value, recalled.value, progress);
     if (!started.ok) fail(started.message);
     return;
   }
-  // Variables that are already set take precedence.
-  const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
   Object.assign(process.env, { ...variables, ...process.env });
   // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
   await up(
@@ -74,8 +80,4 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
     { clusterId, firstBrokerId: nodeId },
     progress,
   );
-}
-
-function variableOf(setting: string): string {
-  return `VITRINE_SET_${setting.replaceAll("-", "__").replaceAll(".", "_").toUpperCase()}`;
 }

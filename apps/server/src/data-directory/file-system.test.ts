@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkFileSystem, fileSystemOf, fileSystemWarning, parseMountInfo, parseMountOutput } from "./file-system.ts";
+import { checkFileSystem, fileSystemOf, fileSystemError, parseMountInfo, parseMountOutput } from "./file-system.ts";
 
 test("the innermost and latest mount decides", () => {
   const mounts = parseMountInfo(
@@ -25,7 +25,7 @@ test("macOS lists its mounts in another format", () => {
 test.each(["nfs", "nfs4", "cifs", "smb3", "fuse.sshfs", "9p", "virtiofs", "fuse.grpcfuse", "fakeowner", "fuse.osxfs"])(
   "the warning names %s and the fix",
   (type) => {
-    expect(fileSystemWarning("/data", type)).toMatch(
+    expect(fileSystemError("/data", type)).toMatch(
       new RegExp(`^/data .*\\(${type.split(".").at(-1)}\\).*named volume`),
     );
   },
@@ -33,6 +33,6 @@ test.each(["nfs", "nfs4", "cifs", "smb3", "fuse.sshfs", "9p", "virtiofs", "fuse.
 
 test("local and unknown file systems cause no warning", () => {
   for (const type of ["ext4", "xfs", "btrfs", "zfs", "apfs", "tmpfs", "overlay", "fuse.fuse-overlayfs", ""])
-    expect(fileSystemWarning("/data", type)).toBeNull();
+    expect(fileSystemError("/data", type)).toBeNull();
   expect(checkFileSystem("/no/such/directory")).toBeNull();
 });

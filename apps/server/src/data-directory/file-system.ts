@@ -1,9 +1,11 @@
 /**
- * Warns about a data directory on a file system that is shared with another machine. SQLite's write-ahead log needs
+ * Rejects a data directory on a file system that is shared with another machine. SQLite's write-ahead log needs
  * shared memory and working locks (sqlite.org/wal.html, and section 2.1 of sqlite.org/howtocorrupt.html).
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { dirname } from "node:path";
+import { variableOf } from "../node/setting-variables.ts";
 
 export interface MountedFileSystem {
   readonly path: string;
@@ -16,17 +18,22 @@ const OBJECT_STORE = /^(?:s3fs|gcsfuse|blobfuse2?|rclone|mountpoint-s3|juicefs|c
 const HOST_FOLDER = /^(?:9p|drvfs|virtiofs|grpcfuse|fakeowner|osxfs|vboxsf|vmhgfs|vmhgfs-fuse|prl_fs)$/;
 const MOUNT_TIMEOUT_MS = 1_000;
 
-/** A warning, or null if the file system is safe or unknown. */
-export function checkFileSystem(dir: string): string | null {
+export const SHARED_FILE_SYSTEM = "vitrine.shared.file.system.enable";
+
+export const allowsSharedFileSystem = (): boolean => process.env[variableOf(SHARED_FILE_SYSTEM)] === "true";
+
+/** The reason to reject the start, or null if the file system is safe, unknown or allowed. */
+export function checkFileSystem(dir: string, isAllowed = false): string | null {
+  if (isAllowed) return null;
   try {
     // On Windows, this also turns a mapped drive into the name of its share.
-    const path = realpathSync.native(dir);
-    if (process.platform === "win32") return path.startsWith("\\\\") ? fileSystemWarning(dir, "smbfs") : null;
+    const path = realpathSync.native(existsSync(dir) ? dir : dirname(dir));
+    if (process.platform === "win32") return path.startsWith("\\\\") ? fileSystemError(dir, "smbfs") : null;
     const mounts =
       process.platform === "linux"
         ? parseMountInfo(readFileSync("/proc/self/mountinfo", "utf8"))
         : parseMountOutput(execFileSync("/sbin/mount", { encoding: "utf8", timeout: MOUNT_TIMEOUT_MS }));
-    return fileSystemWarning(dir, fileSystemOf(mounts, path));
+    return fileSystemError(dir, fileSystemOf(mounts, path));
   } catch {
     return null;
   }
@@ -53,7 +60,7 @@ export function fileSystemOf(mounts: readonly MountedFileSystem[], path: string)
   return containing.toSorted((a, b) => a.path.length - b.path.length).at(-1)?.type ?? "";
 }
 
-export function fileSystemWarning(dir: string, type: string): string | null {
+export function fileSystemError(dir: string, type: string): string | null {
   const name = type.replace(/^fuse\./, "");
   const isHostFolder = HOST_FOLDER.test(name);
   if (!isHostFolder && !NETWORK.test(name) && !OBJECT_STORE.test(name)) return null;
@@ -63,6 +70,6 @@ export function fileSystemWarning(dir: string, type: string): string | null {
     : "Move the data to a local disk or a block volume; in a container, use a named volume.";
   return (
     `${dir} is on ${kind} (${name}), which may lack the shared memory and file locks that SQLite needs, so records ` +
-    `can be corrupted or lost. ${fix}`
+    `can be corrupted or lost. ${fix} To accept that risk, set ${variableOf(SHARED_FILE_SYSTEM)}=true.`
   );
 }

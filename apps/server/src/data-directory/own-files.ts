@@ -14,13 +14,14 @@ const FILES = [
   "charts.ndjson",
   "established",
   "last-run.json",
+  "start-settings.",
   "BACKUP-INCOMPLETE",
   "RESTORE-PENDING",
 ];
 
 /** What a failed first start removes. */
 export const CLUSTER_ENTRY =
-  /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|established|security|problem-state|sql-state)$/;
+  /^(?:(?:broker|controller)-\d+|cluster\.json|start-settings\.json|charts\.ndjson|established|security|problem-state|sql-state)$/;
 export const LOG_ENTRY = new RegExp(
   String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$|^exits\.json$`,
 );

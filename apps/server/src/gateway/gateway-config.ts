@@ -1,6 +1,6 @@
 /** Reads the file of `vitrine gateway --config`, which `vitrine bundle` writes. It uses the broker's setting names. */
 import { readFileSync } from "node:fs";
-import { environmentSettings, parseConfigFile } from "../node/config.ts";
+import { checkSettingNames, checkVariableNames, environmentSettings, parseConfigFile } from "../node/config.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { securesAnything, securitySettingsIn, type Settings } from "../secure/secure-settings.ts";
 
@@ -32,6 +32,8 @@ export function readGatewayConfig(path: string | undefined): Outcome<GatewayConf
     }
     const parsed = parseConfigFile(text, path);
     if (!parsed.ok) return parsed;
+    const names = checkSettingNames(parsed.properties.keys(), path, ["bootstrap.servers"]);
+    for (const known of [names, checkVariableNames(process.env)]) if (!known.ok) return known;
     for (const [name, value] of [...parsed.properties, ...environmentSettings(process.env)])
       properties.set(name, value);
   }

@@ -116,6 +116,7 @@ export async function openGateway({
   const engine = embeddedEngine({ broker, logger, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
+    port: "gateway",
     properties,
     nodeSecurity,
     broker,

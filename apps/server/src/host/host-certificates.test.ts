@@ -16,7 +16,7 @@ async function newHost() {
   });
   await writeBundle({ out, host: ["a.test", "b.test"] });
   const dataDir = join(out, "a.test");
-  const plan = planHost(dataDir, {});
+  const plan = await planHost(dataDir, {});
   if (!plan.ok) throw new Error(plan.message);
   const fileOf = (name: string) => join(dataDir, "security", name);
   return { out, fileOf, problem: () => certificateProblemOf(plan.value, dataDir) };

@@ -39,7 +39,7 @@ export async function restartHost({ dataDir, options, cwd, detach, isOwnPort, st
   const raw = selectOptions(options, (name) => HOST_OPTION.test(name));
   const [down, again, wait] = ["down", "restart", "wait"].map((command) => commandFor(command, dataDir));
   process.chdir(cwd);
-  const plan = planHost(dataDir, raw);
+  const plan = await planHost(dataDir, raw);
   if (!plan.ok) throw unchanged(plan.message);
   const ports = await checkNamedPorts(portsOfHost(plan.value), isOwnPort);
   if (!ports.ok) throw unchanged(ports.message);

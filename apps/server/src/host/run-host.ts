@@ -9,14 +9,15 @@ import { describeDirectory, startAdvice } from "../data-directory/directory-advi
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { setStrayClusterAside } from "../data-directory/stray-cluster.ts";
 import { lostDirectoryNotice } from "../data-directory/established.ts";
+import { checkFileSystem, SHARED_FILE_SYSTEM } from "../data-directory/file-system.ts";
 import { type GatewayLaunch, planGateway } from "../gateway/gateway-plan.ts";
 import { INSTALLATION } from "../installation.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort, LEADER_RETURN } from "../layout/layout.ts";
 import { type NamedPort, withoutPortAdvice } from "../layout/ports.ts";
-import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/config.ts";
+import { environmentSettings, type NodeConfig, parseConfigFile, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
-import type { Outcome } from "../outcome.ts";
+import { failure, type Outcome } from "../outcome.ts";
 import { writeClientFiles } from "../secure/administrator.ts";
 import { openBundleDirectory } from "../secure/bundle-directory.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
@@ -29,6 +30,7 @@ import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { prepareConsole } from "../up/console-build.ts";
 import { RESTART_VARIABLE } from "../up/last-run.ts";
 import type { Progress } from "../up/progress.ts";
+import { type RecalledSettings, recallSettings } from "../up/recall-settings.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { hostProgress } from "./host-progress.ts";
 import { hostReport } from "./host-report.ts";
@@ -44,6 +46,7 @@ interface HostPlan {
   readonly gateway: GatewayLaunch;
   /** The security settings that variables supply. */
   readonly fromEnvironment: readonly string[];
+  readonly settings: RecalledSettings<RawServerOptions>;
 }
 
 export async function runHost(
@@ -80,9 +83,9 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
     recordFailure(dataDir, message, print);
     fail(progress, message);
   };
-  const plan = planHost(dataDir, raw);
+  const plan = await planHost(dataDir, raw);
   if (!plan.ok) return failStart(plan.message);
-  const { config, gateway, fromEnvironment } = plan.value;
+  const { config, gateway, fromEnvironment, settings } = plan.value;
   makeRoomToStart(dataDir);
   const lock = takeLock(dataDir);
   if ("heldBy" in lock)
@@ -117,6 +120,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
     lock.release();
   });
   print(`Vitrine: starting ${supervisor.node.name} and a gateway; the logs are in ${join(dataDir, "logs")}`);
+  if (settings.notice !== null) print(settings.notice);
   const lost =
     config.roles.controller &&
     config.voters.length > 1 &&
@@ -129,7 +133,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
     () => void waitingNotice(plan.value, dataDir).then((line) => isReady || supervisor.isCopy || print(line)),
     WAITING_NOTICE_MS,
   );
-  const error = await supervisor.start().catch(errorMessageOf);
+  const error = (await supervisor.start().catch(errorMessageOf)) ?? (stop.begun ? null : settings.save());
   clearTimeout(notice);
   if (stop.begun) return;
   if (error !== null) {
@@ -138,7 +142,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
   }
   recordFailure(dataDir, null, print);
   storeRequiredSettings(dataDir, fromEnvironment, print);
-  await saveHostRun(dataDir, raw, portsOfHost(plan.value), print);
+  await saveHostRun(dataDir, settings.raw, portsOfHost(plan.value), print);
   if (stop.begun) return;
   isReady = true;
   record();
@@ -155,18 +159,27 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions, progre
   if (buildError !== null && !stop.begun) print(buildError);
 }
 
-/** Checks the host's files, options and variables, and changes nothing. */
-export function planHost(dataDir: string, raw: RawServerOptions): Outcome<HostPlan> {
+/** Adds the stored options and variables, and checks them and the host's files. */
+export async function planHost(dataDir: string, given: RawServerOptions): Promise<Outcome<HostPlan>> {
   const configFile = join(dataDir, "broker.json");
-  const parsed = parseNodeConfig(readIfExists(configFile) ?? "", process.env, configFile);
+  const text = readIfExists(configFile) ?? "";
+  const file = parseConfigFile(text, configFile);
+  if (!file.ok) return file;
+  const recalled = await recallSettings(dataDir, given, process.env, file.properties);
+  if (!recalled.ok) return recalled;
+  const settings = recalled.value;
+  Object.assign(process.env, settings.variables);
+  const parsed = parseNodeConfig(text, process.env, configFile);
   if (!parsed.ok) return parsed;
   const { config } = parsed;
   const fromEnvironment = securityNamesIn(environmentSettings(process.env));
   // A setting may have moved from a variable into the file.
   const kept = checkRequiredSettings(dataDir, [...fromEnvironment, ...securityNamesIn(config.properties)]);
   if (!kept.ok) return kept;
-  const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
-  return gateway.ok ? { ok: true, value: { config, gateway: gateway.value, fromEnvironment } } : gateway;
+  const unsafe = checkFileSystem(config.dataDir, config.properties.get(SHARED_FILE_SYSTEM) === "true");
+  if (unsafe !== null) return failure(unsafe);
+  const gateway = planGateway({ ...settings.raw, config: join(dataDir, "gateway.json") });
+  return gateway.ok ? { ok: true, value: { config, gateway: gateway.value, fromEnvironment, settings } } : gateway;
 }
 
 /** The ports without which the host does not start. It starts without a service whose port is taken. */

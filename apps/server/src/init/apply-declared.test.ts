@@ -8,6 +8,7 @@ import { Admin, Producer } from "@vitrine/kafka-client";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { expect, onTestFinished, test } from "vitest";
 import { FEW_COORDINATORS, startBroker } from "../../../../packages/connect/test/one-broker.ts";
+import type { StoredDeclarations } from "./declared-state.ts";
 import { createDeclared, declaredStateOf } from "./init-hooks.ts";
 
 const FILES = {
@@ -28,7 +29,6 @@ topics:
       - {file: people.ndjson, key_field: name}
       - {file: records.json, contains: records}
   - {name: used, partitions: 2, records: [{value: seed}]}
-  - {name: differs, partitions: 5}
 queues:
   - {name: mail, topic: orders, max_deliveries: 4, lock_ms: 21000, dead_letter_topic: failed}
   - {name: people, backoff_ms: 30, backoff_max_ms: 900, paused: true}
@@ -57,16 +57,17 @@ test("IN3, IN4, IN5, IN10: missing things are created and seeded once, and exist
     await admin.ensureTopic({ name, partitions: 2, replicationFactor: 1, configs: {} });
   await new Producer(engine).produce({ topic: "used", partition: 1, value: "earlier" });
 
-  const declared = await declaredStateOf({ init: join(dataDir, "init.yaml"), topic: ["flagged:4"] });
-  if (!declared.ok) throw new Error(declared.message);
-  const apply = async () => {
-    const [lines, warnings]: [string[], string[]] = [[], []];
-    const progress = { line: (text: string) => lines.push(text.trim()), warn: (text: string) => warnings.push(text) };
-    expect(await createDeclared(declared.value, { url, access: { secret: "" }, dataDir, progress })).toBeNull();
-    return { lines: lines.toSorted(), warnings };
+  let stored: StoredDeclarations = { applied: {}, topics: [] };
+  const apply = async (...topic: string[]) => {
+    const declared = await declaredStateOf({ init: join(dataDir, "init.yaml"), topic, stored });
+    if (!declared.ok) throw new Error(declared.message);
+    const lines: string[] = [];
+    const progress = { line: (text: string) => lines.push(text.trim()), warn: expect.fail };
+    const error = await createDeclared(declared.value, { url, access: { secret: "" }, dataDir, progress });
+    if (error === null) stored = declared.value!.toStore!;
+    return { lines: lines.toSorted(), error };
   };
-  const differs = expect.stringMatching(/init\.yaml:18.* differs .*2 partitions, not 5/);
-  expect(await apply()).toEqual({
+  expect(await apply("flagged:4", "differs:2")).toEqual({
     lines: [
       "Created queue mail",
       "Created queue people",
@@ -76,14 +77,15 @@ test("IN3, IN4, IN5, IN10: missing things are created and seeded once, and exist
       "Wrote 4 seed records to orders",
       "Wrote 7 seed records to people",
     ],
-    warnings: [differs],
+    error: null,
   });
+  expect((await apply("differs:5")).error).toMatch(/differs .*2 partitions, not 5.*--forget/);
   const request = async <Reply>(path: string, init = {}) => (await (await fetch(url + path, init)).json()) as Reply;
   await request("/queues/mail", { method: "PATCH", body: '{"lock_ms":22000}' });
-  expect(await apply()).toEqual({
-    lines: [],
-    warnings: [differs, expect.stringContaining("queue mail exists and differs in lock_ms.")],
-  });
+  // A change since the declaration was applied stays. An edited declaration is not applied, and so fails.
+  expect(await apply()).toEqual({ lines: [], error: null });
+  writeFileSync(join(dataDir, "init.yaml"), FILES["init.yaml"].replace("21000", "23000"));
+  expect((await apply()).error).toMatch(/init\.yaml:19.*queue mail exists and differs in lock_ms\./);
 
   const recordsOf = async (topic: string) => {
     const { records } = await request<ReadReply>(`/topics/${topic}/records?offset=earliest&value_format=text`);

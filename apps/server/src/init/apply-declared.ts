@@ -14,7 +14,7 @@ import type {
   DeclaredUser,
   Reporter,
 } from "./declared-state.ts";
-import { LocatedError, located } from "./located-error.ts";
+import { LocatedError, located, startWithoutIt } from "./located-error.ts";
 import { seedTopic } from "./seed-topic.ts";
 
 export interface InitTarget {
@@ -71,6 +71,11 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
   }
 }
 
+/** IN3. Applying the edit could delete records, and ignoring it would leave the file untrue. */
+function rejectDifference({ at, wasApplied }: Pick<DeclaredTopic, "at" | "wasApplied">, difference: string): void {
+  if (!wasApplied) throw new LocatedError(at, `${difference}. ${startWithoutIt("change or delete it")}`);
+}
+
 /** Connect responds with 409 while its workers rebalance. */
 const DURING_REBALANCE = { alsoOn: 409 };
 
@@ -83,7 +88,7 @@ async function ensureTopic(api: ClusterApi, topic: DeclaredTopic, progress: Repo
     await api.text("PUT", topicPath(name), { json });
   } catch (error) {
     if (!hasStatus(error, 409) || error.problem.kafka_error !== "TOPIC_ALREADY_EXISTS") throw error;
-    progress.warn(`${topic.at}: ${error.problem.detail.replace(/\.$/, "")}. The topic was left unchanged.`);
+    rejectDifference(topic, error.problem.detail.replace(/\.$/, ""));
     return false;
   }
   const isCreated = api.status === 201;
@@ -93,15 +98,13 @@ async function ensureTopic(api: ClusterApi, topic: DeclaredTopic, progress: Repo
 
 /** Returns the schema's ID. The registry ignores a schema that the subject already has. */
 async function ensureSchema(api: ClusterApi, declared: DeclaredSchema, progress: Reporter): Promise<number> {
-  const { at, subject, type: schemaType, schema, references, compatibility } = declared;
+  const { subject, type: schemaType, schema, references, compatibility } = declared;
   const name = pathSegment(subject, "subject");
   if (compatibility !== null) {
     const current = (await api.find<{ compatibilityLevel?: string }>(`${REGISTRY}/config/${name}`))?.compatibilityLevel;
     if (current === undefined) await api.text("PUT", `${REGISTRY}/config/${name}`, { json: { compatibility } });
     else if (current !== compatibility)
-      progress.warn(
-        `${at}: the compatibility of ${subject} is ${current}, not ${compatibility}. It was left unchanged.`,
-      );
+      rejectDifference(declared, `the compatibility of ${subject} is ${current}, not ${compatibility}`);
   }
   const versions = `${REGISTRY}/subjects/${name}/versions`;
   const countVersions = async () => (await api.find<number[]>(versions))?.length ?? 0;
@@ -113,7 +116,7 @@ async function ensureSchema(api: ClusterApi, declared: DeclaredSchema, progress:
 
 /** IN3. PUT would undo what an operator has changed since, such as a pause. */
 async function ensureQueue(api: ClusterApi, queue: DeclaredQueue, progress: Reporter): Promise<void> {
-  const { at, name, topic, settings } = queue;
+  const { name, topic, settings } = queue;
   const path = `/queues/${pathSegment(name, "queue")}`;
   const current = await api.find<QueueDetail>(path);
   if (current === null || current.topics.length === 0) {
@@ -124,8 +127,7 @@ async function ensureQueue(api: ClusterApi, queue: DeclaredQueue, progress: Repo
     ownValue(current.settings, key) === value ? [] : key,
   );
   if (!current.topics.includes(topic)) differing.unshift("topic");
-  if (differing.length > 0)
-    progress.warn(`${at}: queue ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);
+  if (differing.length > 0) rejectDifference(queue, `queue ${name} exists and differs in ${differing.join(", ")}`);
 }
 
 /** Leaves a user that has a password as it is, so that a restart does not undo later changes (IN9). */
@@ -155,5 +157,5 @@ async function ensureConnector(api: ClusterApi, connector: DeclaredConnector, pr
     (key) => ownValue(current, key) !== ownValue(declared, key) && !ownValue(current, key)?.includes("[hidden]"),
   );
   if (differing.length > 0)
-    progress.warn(`${at}: connector ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);
+    rejectDifference(connector, `connector ${name} exists and differs in ${differing.join(", ")}`);
 }

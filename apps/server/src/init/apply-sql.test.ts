@@ -69,7 +69,7 @@ async function read(topic: string, value_format: string) {
   return (await api.json<ReadReply>("GET", `/topics/${topic}/records`, { query })).records;
 }
 
-test("IN11 to IN15: each row is inserted once, a changed source only warns, and an error names its line", async () => {
+test("IN11 to IN15: each row is inserted once, a changed source fails, and an error names its line", async () => {
   const run = (...script: string[]) => apply({ sql: { file: "setup.sql" } }, { "setup.sql": script.join("\n") });
   const [sales, refunds] = [stream("sales"), stream("refunds")];
   const first = ["DEFINE n = '2';", sales, refunds, "INSERT INTO sales VALUES ('a', 1),", "('b', ${n}), ('a', 1);"];
@@ -85,10 +85,11 @@ test("IN11 to IN15: each row is inserted once, a changed source only warns, and 
   });
   const changed = refunds.replace("v INT", "v INT, w INT");
   const rows = "insert into sales values ('c', 3), ('a', 1), ('b', 2), ('a', 1), ('a', 1);";
-  expect(await run(sales.toLowerCase().replace("'json'", "'JSON'"), changed, rows)).toEqual({
+  expect((await run(sales, changed, rows)).error).toContain("setup.sql:2: REFUNDS exists and differs");
+  expect(await run(sales.toLowerCase().replace("'json'", "'JSON'"), refunds, rows)).toEqual({
     error: null,
     lines: ["Inserted 2 rows into SALES"],
-    warnings: [expect.stringMatching(/^setup.sql:2: REFUNDS exists and differs/)],
+    warnings: [],
   });
   expect((await run(sales, "INSERT INTO sales VALUES ('d', 4),", "('e', 'text');")).error).toContain("setup.sql:3: ");
   expect((await read("sales", "text")).map(({ key }) => key).join("")).toBe("abacad");

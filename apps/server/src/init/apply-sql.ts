@@ -1,13 +1,13 @@
 /** Runs the declared SQL statements that have not run yet (IN11 to IN14). */
 import type { TopicDetail } from "@vitrine/api";
 import { counted } from "@vitrine/core";
-import { formatName, tokenize } from "@vitrine/sql/language";
+import { formatName } from "@vitrine/sql/language";
 import { ApiError, type ClusterApi, hasStatus, topicPath } from "../api-client/cluster-api.ts";
 import { retrying } from "./init-api.ts";
 import { CommandError } from "../api-client/command-error.ts";
 import type { Reporter, SqlStep } from "./declared-state.ts";
 import { InsertLog } from "./insert-log.ts";
-import { LocatedError } from "./located-error.ts";
+import { LocatedError, startWithoutIt } from "./located-error.ts";
 import { sqlIdentity } from "./sql-identity.ts";
 
 type StepOf<Kind extends SqlStep["kind"]> = Extract<SqlStep, { readonly kind: Kind }>;
@@ -33,8 +33,6 @@ export class SqlRun {
   readonly #log: InsertLog | null;
   readonly #targets = new Map<string, TopicDetail>();
   readonly #insertedRows = new Map<string, number>();
-  /** The streams and tables that are not as the file declares them (IN15). */
-  readonly #outdated = new Set<string>();
   /** The server keeps no session, so these statements precede every step. */
   #session = "SET 'auto.offset.reset' = 'earliest';\n";
 
@@ -53,7 +51,6 @@ export class SqlRun {
         await this.#applyStep(step);
       } catch (error) {
         if (!(error instanceof CommandError)) throw error;
-        if (this.#skips(step, error)) continue;
         const { line = 0 } = (error instanceof ApiError ? error.problem : {}) as { readonly line?: number };
         const linesBefore = Math.max(0, line - this.#session.split(/\r\n?|\n/).length);
         throw new LocatedError(`${step.prefix}${step.line + linesBefore}`, reasonOf(error));
@@ -61,16 +58,6 @@ export class SqlRun {
     }
     for (const [name, count] of this.#insertedRows)
       this.#progress.line(`Inserted ${counted(count, "row")} into ${name}`);
-  }
-
-  /** Whether a rejected statement only warns, because its remedy is a DROP, which needs a running cluster (IN15). */
-  #skips(step: SqlStep, error: CommandError): boolean {
-    if (!("name" in step) || (error instanceof ApiError && !hasStatus(error, 400, 404))) return false;
-    const cause = tokenize(step.text).find(({ kind, value }) => kind !== "string" && this.#outdated.has(value));
-    if (cause === undefined) return false;
-    this.#warn(step, `${reasonOf(error)}. It was skipped, because ${formatName(cause.value)} is not as declared.`);
-    if (step.kind === "source") this.#outdated.add(step.name);
-    return true;
   }
 
   async #applyStep(step: SqlStep): Promise<void> {
@@ -100,16 +87,15 @@ export class SqlRun {
     if (later.some((other) => other.kind === "source" && other.name === step.name && other.replaces)) return;
     const [described] = await this.#send(`DESCRIBE \`${step.name.replaceAll("`", "``")}\`;`);
     if (sqlIdentity(described!.sourceDescription!.statement) === step.identity) return;
-    this.#outdated.add(step.name);
-    if (!step.replaces)
-      return this.#warn(step, `${name} exists and differs. It was left unchanged; drop it, or use CREATE OR REPLACE.`);
+    // It was replaced by hand since (IN3).
+    if (step.wasApplied && !step.replaces) return;
+    if (!step.replaces) throw new CommandError(`${name} exists and differs. ${startWithoutIt("drop or replace it")}`);
     try {
       await this.#run(step);
-      this.#outdated.delete(step.name);
       this.#progress.line(`Replaced ${name} in SQL`);
     } catch (error) {
       if (!hasStatus(error, 400)) throw error;
-      this.#warn(step, `${reasonOf(error)}. ${name} was left unchanged.`);
+      if (!step.wasApplied) throw new CommandError(`${reasonOf(error)}. ${startWithoutIt("drop it")}`);
     }
   }
 
@@ -124,25 +110,20 @@ export class SqlRun {
       )
       .map((query) => ({ ...query, identity: sqlIdentity(query.statementText) }));
     if (running.filter(({ identity }) => identity === step.identity).length < step.occurrence) {
-      if (hasRun)
-        return this.#warn(
-          step,
-          "this query was terminated, and is not restarted because it would repeat its output. Run it with " +
-            "`vitrine sql`, or remove it from the file.",
-        );
+      // It was terminated since, and would repeat its output.
+      if (hasRun) return;
       const earlier = running.find(
         ({ identity, sources }) =>
           sources.some((name) => step.sources.includes(name)) && !this.#steps.some((one) => one.identity === identity),
       );
-      const keep = (reason: string) =>
-        this.#warn(step, `${reason}. It was left unchanged; terminate it to start this one.`);
-      if (earlier !== undefined) return keep(`query ${earlier.id} has the same source and target, and differs`);
+      const reject = (reason: string) => new CommandError(`${reason}. ${startWithoutIt("terminate that query")}`);
+      if (earlier !== undefined) throw reject(`query ${earlier.id} has the same source and target, and differs`);
       try {
         await this.#run(step);
       } catch (error) {
         const taken = hasStatus(error, 400) ? /^query .+ already exists/.exec(reasonOf(error)) : null;
         if (taken === null) throw error;
-        return keep(`${taken[0]}, and differs`);
+        throw reject(`${taken[0]}, and differs`);
       }
       this.#progress.line(`Started a query that inserts into ${formatName(step.name)}`);
     }
@@ -155,12 +136,11 @@ export class SqlRun {
     const state = this.#log?.stateOf(key);
     if (state === "done") return;
     if (state === "unconfirmed") {
-      this.#warn(
-        step,
-        `an earlier start was interrupted at this row. It is not sent again, because topic ${topic} has grown since; ` +
-          "if the row is missing there, insert it with `vitrine sql`.",
+      await this.#log?.finish(key, "done");
+      throw new CommandError(
+        `an earlier start was interrupted at this row, and topic ${topic} has grown since. The next start skips the ` +
+          "row; if it is missing there, insert it with `vitrine sql`.",
       );
-      return this.#log?.finish(key, "done");
     }
     await this.#log?.begin(key, topic);
     try {
@@ -179,10 +159,8 @@ export class SqlRun {
       if (source === undefined)
         throw new CommandError(`${formatName(name)} is not a stream or table; create it before the INSERT`);
       const found = await this.#api.find<TopicDetail>(topicPath(source.topic));
-      if (found === null) {
-        this.#outdated.add(name);
-        throw new CommandError(`topic ${source.topic} was deleted; create it, or drop ${formatName(name)}`);
-      }
+      if (found === null)
+        throw new CommandError(`topic ${source.topic} was deleted. ${startWithoutIt(`drop ${formatName(name)}`)}`);
       this.#targets.set(name, found);
     }
     const topic = this.#targets.get(name)!;

@@ -10,6 +10,26 @@ export interface InitSource {
   readonly readFile: (path: string) => Outcome<string>;
   readonly readBytes: (path: string) => Outcome<Buffer>;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** IN21: whether this user is left out, so that its password is not needed. */
+  readonly skipsUser?: (name: string) => boolean;
+}
+
+/** IN21: what the data directory keeps of the declarations. */
+export interface StoredDeclarations {
+  /** By the kind and name of each declaration, a hash of the version that a start last applied. */
+  readonly applied: Readonly<Record<string, string>>;
+  /** The values of `--topic`. */
+  readonly topics: readonly string[];
+  readonly init?: StoredInit | undefined;
+}
+
+export interface StoredInit extends Pick<InitSource, "text" | "name"> {
+  /** null if the text cannot be read again. */
+  readonly path: string | null;
+  /** The files that the text refers to, in base64. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Set in a backup. */
+  readonly isCopy?: boolean;
 }
 
 export interface Reporter {
@@ -25,11 +45,15 @@ export interface DeclaredState {
   readonly connectors: readonly DeclaredConnector[];
   readonly users: readonly DeclaredUser[];
   readonly acls: readonly DeclaredAcl[];
+  /** Absent for an ephemeral cluster. */
+  readonly toStore?: StoredDeclarations;
 }
 
 interface Located {
   /** Prefix for messages, such as `init.yaml:3:5: topics[0]`. */
   readonly at: string;
+  /** IN3: an earlier start applied this very declaration, so a difference is a later change. */
+  readonly wasApplied?: boolean;
 }
 
 export type Settings = readonly (readonly [name: string, value: string])[];
@@ -88,6 +112,7 @@ export type SqlStep = SqlAction & {
   /** Precedes a line number in messages, such as `setup.sql:`. */
   readonly prefix: string;
   readonly line: number;
+  readonly wasApplied?: boolean;
 };
 
 export interface DeclaredQueue extends Located {

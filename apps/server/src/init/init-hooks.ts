@@ -8,7 +8,8 @@ import type { SetHold } from "./startup-hold.ts";
 
 /** null: nothing is declared. */
 export async function declaredStateOf(options: InitOptions): Promise<Outcome<DeclaredState | null>> {
-  if (options.topic === undefined && options.init === undefined && !options.declared && !process.env.VITRINE_INIT)
+  const { topic, init, declared, stored } = options;
+  if (!topic && init === undefined && !declared && !stored?.init && !stored?.topics.length && !process.env.VITRINE_INIT)
     return { ok: true, value: null };
   return (await import("./load-declared.ts")).loadDeclared(options);
 }
@@ -53,15 +54,19 @@ export function resetHook(
   };
 }
 
+/** A test may have changed what was declared (IN3). */
+const asApplied = <Item>(item: Item) => ({ ...item, wasApplied: true });
+
 interface ClearedCluster {
   hasTopic(name: string): boolean;
 }
 
 /** IN8: the seed records and SQL rows with the declarations that they need, and the topics that a test has deleted. */
 function seedsOf(state: DeclaredState, cluster: ClearedCluster): DeclaredState {
-  const topics = state.topics.filter(({ name, records }) => records.length > 0 || !cluster.hasTopic(name));
+  const seeded = state.topics.filter(({ name, records }) => records.length > 0 || !cluster.hasTopic(name));
+  const topics = seeded.map(asApplied);
   const subjects = new Set(topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]));
-  const schemas = state.schemas.filter(({ subject }) => subjects.has(subject));
+  const schemas = state.schemas.filter(({ subject }) => subjects.has(subject)).map(asApplied);
   const hasRows = state.sql.some(({ kind }) => kind === "row");
   const sql = state.sql.filter(({ kind }) => hasRows && (kind === "row" || kind === "session"));
   return { topics, schemas, sql, queues: [], connectors: [], users: [], acls: [] };

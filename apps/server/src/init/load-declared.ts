@@ -1,11 +1,12 @@
 /** Reads and validates `--topic`, `--init` and `VITRINE_INIT` before the cluster starts. */
 import { isUtf8 } from "node:buffer";
-import { closeSync, openSync, readSync } from "node:fs";
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { escapeText } from "../terminal-text.ts";
-import { errorMessageOf } from "@vitrine/core";
+import { errorMessageOf, objectOf, ownValue } from "@vitrine/core";
 import { type Outcome, failure } from "../outcome.ts";
-import type { DeclaredState, InitSource } from "./declared-state.ts";
+import { compareWithApplied, hasApplied } from "./applied-before.ts";
+import type { DeclaredState, InitSource, StoredDeclarations, StoredInit } from "./declared-state.ts";
 import { parseTopicFlag } from "./topic-flag.ts";
 
 export interface InitOptions {
@@ -13,6 +14,8 @@ export interface InitOptions {
   readonly init?: string;
   /** From a container's variables. The other declarations of a name take precedence. */
   readonly declared?: Pick<DeclaredState, "topics" | "users">;
+  /** From the data directory, without what this start replaces or forgets. Absent for an ephemeral cluster. */
+  readonly stored?: StoredDeclarations;
 }
 
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
@@ -21,12 +24,23 @@ const REFERENCED_BYTES_MAX = 32 * 1024 * 1024;
 const TOO_MANY = "the seed and SQL files exceed 32 MiB together; load bulk data with `vitrine produce`";
 const ERRORS_SHOWN_MAX = 20;
 
-export async function loadDeclared({ topic = [], init, declared }: InitOptions): Promise<Outcome<DeclaredState>> {
-  const source = await sourceOf(init, process.env.VITRINE_INIT);
-  if (!source.ok) return source;
+export async function loadDeclared(options: InitOptions): Promise<Outcome<DeclaredState>> {
+  const { init, declared, stored } = options;
+  const variable = process.env.VITRINE_INIT ?? "";
+  const isNamed = init !== undefined || variable !== "";
+  const opened = isNamed ? await openInit(init, variable) : stored?.init ? await reopenInit(stored.init) : null;
+  if (opened?.ok === false) return opened;
+  const skipsUser = (name: string) => !isNamed && hasApplied(stored, "user", name);
   const errors: string[] = [];
-  const file = source.value === null ? null : await (await import("./parse-init.ts")).parseInit(source.value, errors);
-  const topics = [...(file?.topics ?? []), ...topic.map((text) => parseTopicFlag(text, errors))];
+  const source = opened && { ...opened.value.source, skipsUser };
+  const file = source && (await (await import("./parse-init.ts")).parseInit(source, errors));
+  const flags = options.topic ?? stored?.topics ?? [];
+  const [ofFile, ofFlags] = [file?.topics ?? [], flags.map((text) => parseTopicFlag(text, errors))];
+  // What this start names replaces a stored declaration of the same topic.
+  const topics = [
+    ...(isNamed || !options.topic ? ofFile : ofFile.filter(isNotIn(ofFlags))),
+    ...(options.topic ? ofFlags : ofFlags.filter(isNotIn(ofFile))),
+  ];
   const { schemas = [], sql = [], queues = [], connectors = [], acls = [] } = file ?? {};
   const users = [...(file?.users ?? [])];
   topics.push(...(declared?.topics.filter(isNotIn(topics)) ?? []));
@@ -38,7 +52,13 @@ export async function loadDeclared({ topic = [], init, declared }: InitOptions):
       names.add(name);
     }
   }
-  if (errors.length === 0) return { ok: true, value: { schemas, topics, sql, queues, connectors, users, acls } };
+  if (errors.length === 0) {
+    const state = { schemas, topics, sql, queues, connectors, users, acls };
+    if (stored === undefined) return { ok: true, value: state };
+    const next = { topics: flags, init: opened?.value.toStore() };
+    const recalled = isNamed ? null : file;
+    return { ok: true, value: compareWithApplied(state, stored.applied, next, recalled) };
+  }
   const shown = errors.slice(0, ERRORS_SHOWN_MAX).map(escapeText);
   if (errors.length > shown.length) shown.push(`and ${errors.length - shown.length} more`);
   return failure(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));
@@ -48,24 +68,62 @@ function isNotIn(list: readonly { readonly name: string }[]) {
   return (item: { readonly name: string }) => !list.some(({ name }) => name === item.name);
 }
 
-async function sourceOf(option: string | undefined, variable = ""): Promise<Outcome<InitSource | null>> {
-  if (option === undefined && variable === "") return { ok: true, value: null };
+interface OpenInit {
+  readonly source: InitSource;
+  /** Call it after parsing, which reads the referenced files. */
+  toStore(): StoredInit;
+}
+
+async function openInit(option: string | undefined, variable = ""): Promise<Outcome<OpenInit>> {
   const isInline = option === undefined && /^\s*\{|\n|^\w+: /.test(variable);
   const path = option ?? variable;
   const read = isInline ? { ok: true as const, value: variable } : path === "-" ? await readInput() : readText(path);
   if (!read.ok) return read;
   const directory = isInline ? "." : dirname(path);
   const name = isInline ? "VITRINE_INIT" : path !== "-" ? path : read.value.trim().includes("\n") ? "stdin" : null;
-  const readFile = (file: string) => readText(resolve(directory, file));
+  const isFile = !isInline && path !== "-" && !/^\/(?:dev\/(?:fd|stdin)|proc\/)/.test(path) && statSync(path).isFile();
+  const init = { text: read.value, name, path: isFile ? resolve(path) : null };
+  return { ok: true, value: withFiles(init, (file) => readLimited(resolve(directory, file))) };
+}
+
+/** IN21: reads the file again, or uses the stored copy if it is gone. */
+async function reopenInit(init: StoredInit): Promise<Outcome<OpenInit>> {
+  if (init.path !== null && existsSync(init.path)) return openInit(init.path);
+  const read = (file: string): Outcome<Buffer> => {
+    const base64 = ownValue(init.files, file);
+    return base64 === undefined
+      ? failure(`${file} is not stored.`)
+      : { ok: true, value: Buffer.from(base64, "base64") };
+  };
+  return { ok: true, value: withFiles(init, read) };
+}
+
+function withFiles(init: Omit<StoredInit, "files">, read: (file: string) => Outcome<Buffer>): OpenInit {
+  const files = new Map<string, Buffer>();
+  const readAndKeep = (file: string) => {
+    const bytes = read(file);
+    if (bytes.ok) files.set(file, bytes.value);
+    return bytes;
+  };
+  const readFile = (file: string) => {
+    const bytes = readAndKeep(file);
+    return bytes.ok ? decode(bytes.value, file) : bytes;
+  };
   let totalBytes = 0;
   const readBytes = (file: string): Outcome<Buffer> => {
-    const bytes = readLimited(resolve(directory, file));
+    const bytes = readAndKeep(file);
     if (!bytes.ok) return bytes;
     if (bytes.value.length > FILE_BYTES_MAX) return failure(`Cannot read ${file}: ${TOO_LARGE}.`);
     totalBytes += bytes.value.length;
     return totalBytes > REFERENCED_BYTES_MAX ? failure(`Cannot read ${file}: ${TOO_MANY}.`) : bytes;
   };
-  return { ok: true, value: { text: read.value, name, readFile, readBytes, env: process.env } };
+  return {
+    source: { text: init.text, name: init.name, readFile, readBytes, env: process.env },
+    toStore: () => ({
+      ...init,
+      files: objectOf(Array.from(files, ([file, bytes]) => [file, bytes.toString("base64")])),
+    }),
+  };
 }
 
 async function readInput(): Promise<Outcome<string>> {
@@ -94,7 +152,8 @@ function readLimited(path: string): Outcome<Buffer> {
   } catch (error) {
     return failure(`Cannot read ${path}: ${errorMessageOf(error)}.`);
   }
-  return { ok: true, value: bytes.subarray(0, size) };
+  // A view would keep the whole buffer alive for each small file.
+  return { ok: true, value: Buffer.from(bytes.subarray(0, size)) };
 }
 
 function readText(path: string): Outcome<string> {

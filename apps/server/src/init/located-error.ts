@@ -14,3 +14,7 @@ export async function located<Result>(at: string, step: () => Promise<Result>): 
     throw error instanceof CommandError ? new LocatedError(at, error.message) : error;
   }
 }
+
+/** The advice if a declaration's remedy needs a running cluster. */
+export const startWithoutIt = (remedy: string): string =>
+  `Make the declaration match; or start without it (--forget init or --forget topic), ${remedy}, and declare it again.`;

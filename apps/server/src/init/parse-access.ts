@@ -8,14 +8,15 @@ import type { YamlValue } from "./yaml-value.ts";
 
 export const PASSWORD_CHARACTERS_MIN = 8;
 
-export function parseUser(item: YamlValue, env: InitSource["env"]): DeclaredUser {
+export function parseUser(item: YamlValue, { env, skipsUser }: InitSource): DeclaredUser {
   const fields = item.fields(["name"], ["password", "password_env", "role"]);
   const [inline, variable] = [fields.get("password"), fields.get("password_env")];
   if (item.isMapping && (inline === undefined) === (variable === undefined))
     item.fail("needs either password or password_env");
   const name = variable?.text() ?? "";
   const password = inline?.text() ?? ownValue(env, name) ?? "";
-  if (password.length < PASSWORD_CHARACTERS_MIN) {
+  const user = fields.get("name")?.text() ?? "";
+  if (password.length < PASSWORD_CHARACTERS_MIN && !skipsUser?.(user)) {
     const rule = `must have at least ${PASSWORD_CHARACTERS_MIN} characters`;
     inline?.fail(rule);
     variable?.fail(`names the environment variable ${name}, which ${password === "" ? "is not set or empty" : rule}`);
@@ -23,7 +24,7 @@ export function parseUser(item: YamlValue, env: InitSource["env"]): DeclaredUser
   const given = fields.get("role")?.text();
   const role = ROLES.find((known) => known === given) ?? null;
   if (role === null) fields.get("role")?.fail(`must be one of ${ROLES.join(", ")}, not ${given}`);
-  return { at: item.at, name: fields.get("name")?.text() ?? "", password, role };
+  return { at: item.at, name: user, password, role };
 }
 
 export function parseAcl(item: YamlValue): DeclaredAcl {

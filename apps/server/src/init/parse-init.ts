@@ -24,7 +24,7 @@ export async function parseInit(source: InitSource, errors: string[]): Promise<D
     const sql = script === undefined ? [] : (await import("./parse-sql.ts")).parseSql(script, source, errors);
     const queues = list("queues").map(parseQueue);
     const connectors = list("connectors").map(parseConnector);
-    const users = list("users").map((item) => parseUser(item, source.env));
+    const users = list("users").map((item) => parseUser(item, source));
     return { schemas, topics, sql, queues, connectors, users, acls: list("acls").map(parseAcl) };
   } catch (error) {
     if (!(error instanceof ExpansionError)) throw error;

@@ -2,6 +2,7 @@
  * Typed access to a YAML or JSON document. Each value knows its position, and a value of the wrong type adds an error
  * and yields a placeholder, so that one pass finds every error. Scalars are read from their source text. Pure.
  */
+import { closest } from "@vitrine/core";
 import { type Alias, isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument, visit } from "yaml";
 import { blankJsonComments, containsComment } from "./json-comments.ts";
 
@@ -163,7 +164,10 @@ export class YamlValue {
     const entries = this.entries();
     const known = [...required, ...optional];
     for (const [name, value] of entries)
-      if (!known.includes(name)) value.fail(`is not a known field; use ${known.join(", ")}`);
+      if (!known.includes(name)) {
+        const nearest = closest(name, known);
+        value.fail(`is not a known field; ${nearest ? `did you mean ${nearest}?` : `use ${known.join(", ")}`}`);
+      }
     if (this.isMapping || this.isNull)
       for (const name of required) if (!entries.has(name)) this.fail(`needs the field ${name}`);
     return entries;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { environmentSettings, parseNodeConfig, secretFrom, unknownVariables } from "./config.ts";
+import { environmentSettings, parseNodeConfig, secretFrom } from "./config.ts";
 
 const settings = {
   "cluster.id": "abc",
@@ -60,15 +60,33 @@ test("environment variables override the file", () => {
   expect(result.ok && [result.config.rack, result.config.properties.get("min.insync.replicas")]).toEqual(["r1", "2"]);
 });
 
-test("an invalid variable's error mentions the environment, and unknown settings are reported", () => {
+test("an invalid variable's error mentions the environment", () => {
   const wrong = read({}, { VITRINE_SET_LOG_RETENTION_MS: "abc" });
   expect(wrong.ok ? "" : wrong.message).toMatch(/^broker\.json with the environment's VITRINE_SET_ variables: .*abc/);
   const inFile = read({ "log.retention.ms": "abc" }, { VITRINE_SET_BROKER_RACK: "a" });
   expect(inFile.ok ? "" : inFile.message).toMatch(/^broker\.json: .*abc/);
-  const unknown = read({ "vitrine.log.level": "info" }, { VITRINE_SET_LOG_RETENTIN_MS: "5" });
-  expect(unknown.ok && unknown.config.unknown).toEqual(["log.retentin.ms"]);
-  const env = { VITRINE_SET_LOG_RETENTIN_MS: "5", VITRINE_SET_VITRINE_DURABILITY: "os", VITRINE_SET_BROKER_RACK: "a" };
-  expect(unknownVariables({ ...env, PATH: "/bin" })).toEqual(["VITRINE_SET_LOG_RETENTIN_MS"]);
+});
+
+test.each([
+  [{}, { VITRINE_SET_LOG_RETENTIN_MS: "5" }, "did you mean VITRINE_SET_LOG_RETENTION_MS?"],
+  [
+    { "vitrine.durabilty": "os" },
+    {},
+    "broker.json: vitrine.durabilty is not a broker setting; did you mean vitrine.durab",
+  ],
+  [{ "listener.name.a.ssl.client.aut": "required" }, {}, "did you mean listener.name.a.ssl.client.auth?"],
+  [{ frobnicate: "1" }, {}, "remove it"],
+])("the unknown setting in %j %j is rejected", (file, env, message) => {
+  expect(read(file, env)).toEqual({ ok: false, message: expect.stringContaining(message) });
+});
+
+test("settings of earlier Kafka releases and of plugins are accepted", () => {
+  const file = {
+    "zookeeper.connect": "z",
+    "confluent.balancer.enable": "false",
+    "listener.name.a.max.connections": "5",
+  };
+  expect(read(file, { VITRINE_SET_INTER_BROKER_PROTOCOL_VERSION: "3.0", PATH: "/bin" }).ok).toBe(true);
 });
 
 test("setting values are normalized", () => {

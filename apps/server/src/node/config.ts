@@ -4,11 +4,15 @@ import { dirname, resolve } from "node:path";
 import { readOriginRule, readPathPrefix } from "@vitrine/api";
 import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
+import { closest } from "@vitrine/core";
+import { brokerConfigNames } from "@vitrine/metadata";
+import { type Outcome, failure } from "../outcome.ts";
 import { ListenerSettingError } from "./listener-settings.ts";
 import { type NodeListeners, nodeListeners } from "./node-listeners.ts";
 import { NODE_SETTINGS } from "./node-settings.ts";
 import { itemsOf } from "./security/protocols.ts";
 import { PROVIDER_SETTINGS } from "./security/provider-settings.ts";
+import { isSettingVariable, settingOf, variableOf } from "./setting-variables.ts";
 
 export interface NodeConfig extends NodeListeners {
   readonly nodeId: number;
@@ -36,14 +40,22 @@ export interface NodeConfig extends NodeListeners {
   readonly pathPrefix: string;
   /** All settings by name, in Kafka's spelling. */
   readonly properties: ReadonlyMap<string, string>;
-  /** Unknown setting names: misspellings, or settings of Kafka plugins. */
-  readonly unknown: readonly string[];
 }
 
 /** Settings that Kafka does not define. DescribeConfigs never returns them. */
 function isOwnName(name: string): boolean {
   return Object.hasOwn(NODE_SETTINGS, name) || PROVIDER_SETTINGS.has(name);
 }
+
+/** Settings of earlier Kafka releases, and of common plugins, which existing configurations contain. */
+const FOREIGN = new RegExp(
+  String.raw`^(?:(?:zookeeper|confluent|config\.providers|kafka\.metrics|metrics\.jmx|password\.encoder)\.|` +
+    String.raw`(?:rsm|rlmm)\.config\.|log\.message\.(?:format\.version|downconversion\.enable|timestamp\.difference\.max\.ms)$|` +
+    String.raw`(?:(?:advertised\.)?(?:host\.name|port)|inter\.broker\.protocol\.version|reserved\.broker\.max\.id|` +
+    String.raw`broker\.id\.generation\.enable|control\.plane\.listener\.name|offsets\.commit\.required\.acks|` +
+    String.raw`leader\.imbalance\.per\.broker\.percentage|auto\.include\.jmx\.reporter|` +
+    String.raw`controlled\.shutdown\.(?:max\.retries|retry\.backoff\.ms))$)`,
+);
 
 export type ConfigResult =
   | { readonly ok: true; readonly config: NodeConfig }
@@ -87,6 +99,8 @@ export function parseNodeConfig(
   const file = parseConfigFile(json, path);
   if (!file.ok) return file;
   const { properties } = file;
+  for (const known of [checkSettingNames(properties.keys(), path), checkVariableNames(env)])
+    if (!known.ok) return known;
   const fromEnvironment = environmentSettings(env);
   for (const [name, value] of fromEnvironment) properties.set(name, value);
   // An invalid value may come from the environment rather than the file.
@@ -100,43 +114,63 @@ export function parseNodeConfig(
   };
   if (!built.ok) return fail(built.message);
   if (!normalized.ok) return fail(`${source}: ${normalized.message}.`);
-  const unknown = normalized.unknown.filter((name) => !isOwnName(name));
-  return { ok: true, config: { ...built.config, unknown } };
+  return built;
 }
 
 /** `VITRINE_SET_MIN_INSYNC_REPLICAS=2` is `min.insync.replicas=2`; as with Kafka's container images. */
 export function environmentSettings(env: Readonly<Record<string, string | undefined>>): Map<string, string> {
   const settings = new Map<string, string>();
   for (const [variable, value] of Object.entries(env)) {
-    const name = settingOf(variable);
-    if (value !== undefined && name !== null) settings.set(name, value);
+    if (value !== undefined && isSettingVariable(variable)) settings.set(settingOf(variable), value);
   }
   return settings;
 }
 
-/** The `VITRINE_SET_` variables that match no setting. Nodes log them too, but test runs never show a node's log. */
-export function unknownVariables(env: Readonly<Record<string, string | undefined>>): readonly string[] {
-  const normalized = parseStaticProperties(environmentSettings(env));
-  const unknown = new Set(normalized.ok ? normalized.unknown.filter((name) => !isOwnName(name)) : []);
-  return Object.keys(env).filter((variable) => unknown.has(settingOf(variable) ?? ""));
+/** Fails for a `VITRINE_SET_` variable that matches no setting. */
+export function checkVariableNames(env: Readonly<Record<string, string | undefined>>): Outcome<void> {
+  const unknown = Object.keys(env).find((name) => isSettingVariable(name) && !isKnownSetting(settingOf(name)));
+  if (unknown === undefined) return { ok: true, value: undefined };
+  const nearest = nearestSetting(settingOf(unknown));
+  return failure(unknownSettingMessage(unknown, nearest && variableOf(nearest)));
 }
 
+/** Fails for a name in a configuration file that matches no setting. `others`: further valid names. */
+export function checkSettingNames(names: Iterable<string>, path: string, others: string[] = []): Outcome<void> {
+  const unknown = [...names].find((name) => !isKnownSetting(name) && !others.includes(name));
+  if (unknown === undefined) return { ok: true, value: undefined };
+  return failure(`${path}: ${unknownSettingMessage(unknown, closest(unknown, others) ?? nearestSetting(unknown))}`);
+}
+
+export const unknownSettingMessage = (name: string, nearest: string | undefined): string =>
+  `${name} is not a broker setting; ${nearest ? `did you mean ${nearest}?` : "remove it."}`;
+
+export function nearestSetting(name: string): string | undefined {
+  const prefix = /^listener\.name\.[^.]+\./.exec(name)?.[0] ?? "";
+  const own = [...Object.keys(NODE_SETTINGS), ...PROVIDER_SETTINGS.keys()];
+  const nearest = closest(name.slice(prefix.length), [...brokerConfigNames(), ...own]);
+  return nearest && prefix + nearest;
+}
+
+export function isKnownSetting(name: string): boolean {
+  const check = checkSetting(name, "");
+  return !check.ok || check.effect !== "unknown";
+}
+
+/** `none`: it is only reported. `foreign`: Vitrine has no definition for it. */
 export type SettingCheck =
-  | { readonly ok: true; readonly effect: "applied" | "none" | "unknown" }
+  | { readonly ok: true; readonly effect: "applied" | "none" | "foreign" | "unknown" }
   | { readonly ok: false; readonly message: string };
 
 /** Validates one setting's value, and reports whether a node acts on the setting. */
 export function checkSetting(name: string, value: string): SettingCheck {
   const parsed = parseStaticProperties(new Map([[name, value]]));
   if (!parsed.ok) return parsed;
-  if (parsed.unknown.length > 0 && !isOwnName(name)) return { ok: true, effect: "unknown" };
+  if (parsed.unknown.length > 0 && !isOwnName(name)) {
+    const overridden = /^listener\.name\..+?\.((?:max|num|principal)\..+)/.exec(name)?.[1];
+    const isForeign = FOREIGN.test(name) || (overridden !== undefined && isKnownSetting(overridden));
+    return { ok: true, effect: isForeign ? "foreign" : "unknown" };
+  }
   return { ok: true, effect: hasNoEffect(name) ? "none" : "applied" };
-}
-
-/** null if the variable does not start with `VITRINE_SET_`. */
-function settingOf(variable: string): string | null {
-  if (!variable.startsWith("VITRINE_SET_")) return null;
-  return variable.slice("VITRINE_SET_".length).toLowerCase().replaceAll("__", "-").replaceAll("_", ".");
 }
 
 function build(properties: ReadonlyMap<string, string>, path: string): ConfigResult {
@@ -218,7 +252,6 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       allowedOrigins,
       pathPrefix,
       properties,
-      unknown: [],
     },
   };
 }

@@ -58,6 +58,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const engine = parts.engine();
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
+    port: embeddedGateway === null ? "broker" : "shared",
     properties: config.properties,
     nodeSecurity: parts.nodeSecurity,
     broker,

@@ -20,11 +20,6 @@ export const NODE_SETTINGS: Readonly<Record<string, readonly [defaultValue: stri
   "vitrine.http.allowed.hosts": [null, "Comma-separated host names that HTTP accepts, like --allowed-host."],
   "vitrine.http.allowed.origins": [null, "Comma-separated browser origins that HTTP allows, like --allow-origin."],
   "vitrine.http.authentication.enable": ["false", "Whether HTTP requests need credentials. --secure sets it."],
-  "vitrine.http.nodes.only": [
-    "false",
-    "Whether the brokers' HTTP ports serve only health checks and the cluster's own processes. Set it on the " +
-      "brokers and gateways of a cluster with SASL, TLS or ACLs.",
-  ],
   "vitrine.http.path.prefix": [null, "Path under which a reverse proxy serves the HTTP API, like --path-prefix."],
   "vitrine.log.file": [null, "File of the process log, instead of standard output."],
   "vitrine.log.level": ["info", "Log level of the process: debug, info, warn or error."],
@@ -33,4 +28,8 @@ export const NODE_SETTINGS: Readonly<Record<string, readonly [defaultValue: stri
     "If true, empty controllers form a new cluster only if all of them are empty. Set it on separately run nodes.",
   ],
   "vitrine.scrub.bytes.per.second": ["8388608", "Rate limit of the scrub, which finds corruption; 0 disables it."],
+  "vitrine.shared.file.system.enable": [
+    "false",
+    "Whether a node starts on a network file system or a folder shared with the host, which can corrupt its data.",
+  ],
 };

@@ -64,6 +64,9 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   if (path === undefined) return fail("a configuration file is required: --config broker.json");
   const text = readText(path);
   if (text === null) return fail(`cannot read the configuration file ${path}`);
+  // A supervisor has already added the stored settings, and checked the directory.
+  const own = isSupervised ? null : await (await import("./standalone-settings.ts")).standaloneSettings(text, path);
+  if (own?.ok === false) return fail(own.message);
   const parsed = parseNodeConfig(text, process.env, path);
   if (!parsed.ok) return fail(parsed.message);
   const { config } = parsed;
@@ -91,6 +94,8 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   });
   if (!started.ok) return fail(started.message);
   node = started.node;
+  const saveError = own?.value.save();
+  if (saveError) return fail(saveError);
   limitHeapGrowth();
 }
 

@@ -12,7 +12,6 @@ import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { ownCpuWait } from "../cpu-meter.ts";
 import { watchInstallation } from "../installation-watch.ts";
-import { checkFileSystem } from "../data-directory/file-system.ts";
 import type { ClientHold } from "../init/client-hold.ts";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
@@ -80,8 +79,6 @@ const READY_CHECK_MS = 5;
 export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const { config, secret, hold } = options;
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
-  for (const name of config.unknown)
-    logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
   setTimeout(() => {
     for (const warning of addonWarnings()) logger.write("warn", warning);
   }, ADDON_CHECK_AFTER_MS).unref();
@@ -111,8 +108,6 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     return opened;
   }
   const { store } = opened;
-  const fileSystemWarning = config.ephemeral ? null : checkFileSystem(config.dataDir);
-  if (fileSystemWarning !== null) logger.write("warn", fileSystemWarning);
   const network = new TcpPeerNetwork({
     clientId: `node-${config.nodeId}`,
     auth: { user: `node-${config.nodeId}`, secret },

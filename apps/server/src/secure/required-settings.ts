@@ -6,13 +6,20 @@ import { mkdirSync } from "node:fs";
 import { errorMessageOf } from "@vitrine/core";
 import { readIfExists, removeFile } from "../data-directory/atomic-file.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
+import { variableOf } from "../node/setting-variables.ts";
 import { type Outcome, failure } from "../outcome.ts";
-import { CONNECT_RESOURCE_SETTINGS, isSecuritySetting } from "./secure-settings.ts";
+import { CONNECT_RESOURCE_SETTINGS, hasSecuredListener, isSecuritySetting } from "./secure-settings.ts";
 import { securityFiles, securityPatterns, writePrivate } from "./security-files.ts";
 
 type Properties = ReadonlyMap<string, string>;
 
-const REMOVAL_VARIABLE = "VITRINE_REMOVE_SETTINGS";
+export const REMOVAL_VARIABLE = "VITRINE_REMOVE_SETTINGS";
+
+/** The settings and options that this start drops. */
+export const removedNames = (env: NodeJS.ProcessEnv): string[] => [...(env[REMOVAL_VARIABLE]?.match(/[^\s,]+/g) ?? [])];
+
+/** Earlier releases stored this name. Brokers now derive it from their listeners. */
+const IMPLIED = "vitrine.http.nodes.only";
 
 /** These describe how the HTTP port is reached, and their defaults are the strictest values. */
 const ADDRESSING = /^vitrine\.http\.(?:allowed|path)\./;
@@ -23,6 +30,8 @@ export function securityNamesIn(given: Properties, worker: Properties = new Map(
     ...namesWithValues(given).filter((name) => isSecuritySetting(name) && !ADDRESSING.test(name)),
     ...namesWithValues(worker).filter((name) => CONNECT_RESOURCE_SETTINGS.includes(name)),
   ];
+  // Without it, the default listener would replace one such as SASL_SSL://:9092, and accept any client.
+  if (given.has("listeners") && hasSecuredListener(given)) names.push("listeners");
   return names.toSorted();
 }
 
@@ -39,8 +48,8 @@ export function checkRequiredSettings(
 ): Outcome<void> {
   const required = readRequired(securityFiles(dataDir).requiredSettings);
   if (!required.ok) return required;
-  const removed = env[REMOVAL_VARIABLE]?.match(/[^\s,]+/g) ?? [];
-  const missing = required.value.filter((name) => !present.includes(name));
+  const removed = removedNames(env);
+  const missing = required.value.filter((name) => !present.includes(name) && name !== IMPLIED);
   if (missing.every((name) => removed.some((one) => one === name))) return { ok: true, value: undefined };
   return failure(
     `${dataDir} last ran with security settings that are now missing or empty: ${missing.map(sourceOf).join(", ")}. ` +
@@ -64,6 +73,16 @@ export function storeRequiredSettings(dataDir: string, names: readonly string[],
   }
 }
 
+/** Throws a message for the user. */
+export function copyRequiredSettings(dataDir: string, to: string): void {
+  const fail = (message: string) => {
+    throw new Error(message);
+  };
+  const required = readRequired(securityFiles(dataDir).requiredSettings);
+  if (required.ok) storeRequiredSettings(to, required.value, fail);
+  else fail(required.message);
+}
+
 function readRequired(path: string): Outcome<readonly string[]> {
   try {
     const names: unknown = JSON.parse(readIfExists(path) ?? "[]");
@@ -78,5 +97,5 @@ function readRequired(path: string): Outcome<readonly string[]> {
 
 function sourceOf(name: string): string {
   if (CONNECT_RESOURCE_SETTINGS.includes(name)) return `${name} in --connect-config`;
-  return `VITRINE_SET_${name.replaceAll("-", "__").replaceAll(".", "_").toUpperCase()}`;
+  return variableOf(name);
 }

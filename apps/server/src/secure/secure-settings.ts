@@ -6,11 +6,11 @@ import {
   objectOf,
   ownValue,
   PEER_LISTENER,
+  SERVICE_RESOURCES,
 } from "@vitrine/core";
 import { ListenerSettingError, listenerSettings } from "../node/security/protocols.ts";
 import { readJwtSettings } from "../node/security/provider-settings.ts";
 import { type Outcome, failure } from "../outcome.ts";
-import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
 
 type Properties = ReadonlyMap<string, string>;
@@ -31,15 +31,14 @@ const ENFORCED: Settings = {
   [AUTHORIZER]: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   [HTTP_AUTHENTICATION]: "true",
 };
-/** Kafka Connect's state: the worker setting that names each resource, its type and its default name. */
+/** Kafka Connect's state: the worker setting that names each resource, and its type. */
 const CONNECT_RESOURCES = [
-  ["config.storage.topic", "TOPIC", "connect-configs"],
-  ["offset.storage.topic", "TOPIC", "connect-offsets"],
-  ["status.storage.topic", "TOPIC", "connect-status"],
-  ["group.id", "GROUP", "vitrine-connect"],
+  ["config.storage.topic", "TOPIC"],
+  ["offset.storage.topic", "TOPIC"],
+  ["status.storage.topic", "TOPIC"],
+  ["group.id", "GROUP"],
 ] as const;
 export const CONNECT_RESOURCE_SETTINGS: readonly string[] = CONNECT_RESOURCES.map(([setting]) => setting);
-const REGISTRY_RESOURCES = ["TOPIC:_schemas", "TRANSACTIONAL_ID:vitrine-schema-registry"];
 /** Overriding one of these would replace the certificates with which nodes authenticate each other. */
 const NODE_STORES = /^(?:listener\.name\.(?:peer|vitrine.internal)\.)?ssl\.(?:keystore|truststore|key)\./;
 const SECURITY_SETTING =
@@ -61,6 +60,10 @@ export function securesAnything(properties: Properties): boolean {
     Boolean(properties.get(AUTHORIZER)?.trim()) ||
     properties.get(HTTP_AUTHENTICATION)?.trim().toLowerCase() === "true"
   );
+}
+
+export function hasSecuredListener(properties: Properties): boolean {
+  return listenerNames(properties).some((name) => !isPlaintext(properties, name));
 }
 
 export function isPlaintext(properties: Properties, listener: string): boolean {
@@ -132,12 +135,13 @@ export function planSecureSettings(given: Properties, worker: Properties = new M
   return { ok: true, value: { settings, clientListeners, warnings } };
 }
 
-/** Access to these would bypass the services' permissions. The default names may hold secrets from an earlier start. */
+/** With the default names, which the nodes of an earlier release do not reserve by themselves. */
 function serviceResources(worker: Properties): string[] {
-  const ofConnect = CONNECT_RESOURCES.flatMap(([setting, type, byDefault]) =>
-    [byDefault, worker.get(setting)?.trim() || byDefault].map((name) => `${type}:${name}`),
-  );
-  return [...ofConnect, ...REGISTRY_RESOURCES, ...SQL_RESOURCES];
+  const ofConnect = CONNECT_RESOURCES.flatMap(([setting, type]) => {
+    const name = worker.get(setting)?.trim();
+    return name ? `${type}:${name}` : [];
+  });
+  return [...SERVICE_RESOURCES, ...ofConnect];
 }
 
 /** The settings that name files. `ownListeners` present the user's own certificate. */

@@ -25,12 +25,6 @@ export const CONNECTION_SETTING =
   /^(?:bootstrap\.servers$|(?:security|sasl|ssl|listeners\.https|vitrine\.authentication)\.)/;
 const PREFIX = "_vitrine-sql-";
 
-/**
- * The SQL service's topics, groups and transactional ids, which `vitrine.admin.resources` must reserve. Each record of
- * the command topic names the user that its query runs as, so a user who could write there could impersonate any other.
- */
-export const SQL_RESOURCES = ["TOPIC", "GROUP", "TRANSACTIONAL_ID"].map((type) => `${type}:${PREFIX}*`);
-
 /** Drops the process and connection settings. The SQL service validates the rest and lists them in SHOW PROPERTIES. */
 export function queryPropertiesIn(settings: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   return new Map([...settings].filter(([name]) => !PROCESS_SETTINGS.has(name) && !CONNECTION_SETTING.test(name)));

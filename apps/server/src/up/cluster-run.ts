@@ -14,6 +14,7 @@ import type { DescriptorBudget } from "../node/descriptor-budget.ts";
 import type { RunMemory } from "./last-run.ts";
 import type { Progress } from "./progress.ts";
 import { gitExposureWarning, saveReadyFile, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
+import type { RecalledSettings } from "./recall-settings.ts";
 import type { ClusterSecurity } from "../secure/cluster-security.ts";
 import { httpSchemeOf } from "../secure/secure-settings.ts";
 import { ADMIN_USERNAME } from "../secure/security-files.ts";
@@ -32,6 +33,8 @@ export interface Run {
   readonly declared: DeclaredState | null;
   readonly directory: DataDirectory;
   readonly memory: RunMemory | null;
+  /** null for an ephemeral cluster. */
+  readonly settings: RecalledSettings | null;
   readonly ports: ClusterPorts;
   readonly listeners: ListenerPlan | null;
   /** null if nothing is secured. */

@@ -2,9 +2,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { portBlock } from "../layout/ports.ts";
-import { argumentsOf, openRunMemory, readLastRun, RESTART_VARIABLE } from "./last-run.ts";
+import { argumentsOf, openRunMemory, readLastRun, replacedItems, RESTART_VARIABLE } from "./last-run.ts";
 import type { RawUpOptions } from "./up-options.ts";
 
 // Loaded on demand, which is slow enough to count against a test's timeout.
@@ -17,12 +16,8 @@ function directory() {
   onTestFinished(() => rmSync(path, { recursive: true }));
   /** Returns the warnings. */
   async function start(raw: RawUpOptions, env = {}, gateway = 20_000) {
-    const cluster = newClusterFile(
-      { brokers: 1, controllers: 0, secure: raw.secure ?? false },
-      { clusterId: "c", secret: "s" },
-    );
     let text = "";
-    const memory = await openRunMemory(raw, { path, isNew: false, cluster }, { warn: (line) => (text += line) }, env);
+    const memory = await openRunMemory(raw, { path, isNew: false }, { warn: (line) => (text += line) }, env);
     memory.save(portBlock(gateway, 1, 0), {});
     return text;
   }
@@ -49,27 +44,14 @@ test("paths become absolute, and defaults and one-time options are omitted (LR1)
   expect(argumentsOf({ secure: false, json: true })).toEqual(["--no-secure", "--json"]);
 });
 
-test("lacking options outlast plain starts, unless they expose the cluster (LR2)", async () => {
-  const { start, options } = directory();
-  await start({ port: "9000", host: "0.0.0.0", insecure: true });
-  expect(await start({})).toContain("restart --port 9000 --host 0.0.0.0 --insecure --data-dir");
-  expect(await start({})).toContain("restart --forget port --data-dir");
-  expect(options()).toEqual({ port: "9000" });
-  expect(await start({}, RESTART)).toBe("");
-  expect(options()).toEqual({});
+test("a replaced list lacks only the items that it does not change", () => {
+  const before = { port: "9000", allowOrigin: ["http://a", "https://*.b.test"] };
+  expect(replacedItems(before, { port: "1", allowOrigin: ["http://a/"] })).toEqual({
+    allowOrigin: ["https://*.b.test"],
+  });
 });
 
-test("a changed value is not lacking, and the advice for a list has all its items", async () => {
-  const { start } = directory();
-  await start({ port: "9000", insecure: true, allowOrigin: ["http://a", "https://*.b.test"] });
-  const text = await start({ port: "9001", secure: true, allowOrigin: ["records:http://a"] });
-  expect(text).toContain('before: --allow-origin "https://*.b.test"\n');
-  expect(text).toContain('restart --allow-origin "https://*.b.test" --allow-origin records:http://a --data-dir');
-  expect(text).toMatch(/--data-dir \S+$/);
-  expect(text).not.toContain("To drop");
-});
-
-test("secrets, grants and one-time variables are neither stored nor printed (LR3)", async () => {
+test("secrets, grants and one-time variables are not stored (LR3)", async () => {
   const { start, file } = directory();
   await start(
     {},
@@ -79,18 +61,10 @@ test("secrets, grants and one-time variables are neither stored nor printed (LR3
       VITRINE_SET_SUPER_USERS: "User:hunter2",
       VITRINE_SET_PASWORD: "hunter2",
       VITRINE_ADMIN_PASSWORD: "hunter2",
-      VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "false",
+      VITRINE_SET_UNCLEAN_LEADER_ELECTION_ENABLE: "false",
     },
   );
   expect(readFileSync(file, "utf8")).not.toMatch(/hunter2|false/);
-  expect(await start({})).toContain('again: VITRINE_SET_NUM_PARTITIONS=4 VITRINE_SET_VITRINE_OIDC_CLIENT_SECRET="${');
-});
-
-test("a variable is lacking only if it is unset", async () => {
-  const { start } = directory();
-  await start({}, { VITRINE_SET_NUM_PARTITIONS: "4" });
-  expect(await start({}, { VITRINE_SET_NUM_PARTITIONS: "5" })).toBe("");
-  expect(await start({})).toContain("before: VITRINE_SET_NUM_PARTITIONS\n");
 });
 
 test("picked ports outlast a run on fixed ports, and a restart reports their loss (LR4)", async () => {

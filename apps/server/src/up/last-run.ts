@@ -1,4 +1,4 @@
-/** `last-run.json`: what `vitrine restart` reuses, and what `vitrine up` compares its options with (SPEC.md). */
+/** `last-run.json`: the options of the latest run, which `vitrine restart` reuses (SPEC.md). */
 import { readFileSync, realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorMessageOf, objectOf, ownValue } from "@vitrine/core";
@@ -6,6 +6,7 @@ import { commandFor, quoted } from "../command-name.ts";
 import { writeAtomically } from "../data-directory/atomic-file.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { ClusterPorts } from "../layout/ports.ts";
+import { isSettingVariable } from "../node/setting-variables.ts";
 import { isSecuritySetting } from "../secure/secure-settings.ts";
 import { availableServices, type ServiceAddresses } from "../services/services.ts";
 import type { Progress } from "./progress.ts";
@@ -15,7 +16,7 @@ const FILE = "last-run.json";
 /** Set by `vitrine restart` for the supervisor that it starts. */
 export const RESTART_VARIABLE = "VITRINE_RESTARTING";
 
-/** LR2: these outlast a start that lacks them. */
+/** LR2: a copied directory keeps these. */
 const LASTING = /^(?:port|allowOrigin|allowedHost|pathPrefix|rackPerBroker|restart|connectConfig|sqlConfig)$/;
 const OF_LATEST_RUN = /^(?:host|insecure|advertisedHost|readyFile|attach|readOnly|commandConfig|colour)$/;
 const PATH_OPTION = /(?:File|Config|Dir)$|^tls|^init$/;
@@ -36,7 +37,8 @@ export interface LastRun {
 }
 
 type Entry = readonly [name: string, value: string | boolean | readonly string[]];
-const entriesOf = (options: RawUpOptions): Entry[] => Object.entries(options);
+const entriesOf = ({ stored: _stored, declared: _declared, ...options }: RawUpOptions): Entry[] =>
+  Object.entries(options);
 export const flagOf = (name: string) => name.replaceAll(/[A-Z]/g, "-$&").toLowerCase();
 export const selectOptions = (options: RawUpOptions, isWanted: (name: string) => boolean): RawUpOptions =>
   objectOf(entriesOf(options).filter(([name]) => isWanted(name)));
@@ -75,23 +77,21 @@ export function readLastRun(dataDir: string): LastRun | null {
   }
 }
 
-/** What `before` has and `now` lacks, and the options that add it to `now`. A changed value is not lacking. */
-export function compareOptions(before: RawUpOptions, now: RawUpOptions): Record<"lacking" | "restoring", RawUpOptions> {
+/** The items of the lists in `before` that the same option's list in `now` lacks. A changed item is not lacking. */
+export function replacedItems(before: RawUpOptions, now: RawUpOptions): RawUpOptions {
   const keyOf = (item: string) => item.replaceAll(/^records:|=.*|\/$/g, "");
   const given = new Map(entriesOf(now));
-  const listOf = (name: string) => (given.get(name) ?? []) as readonly string[];
   const lacking = entriesOf(before).flatMap(([name, value]): Entry[] => {
-    if (typeof value !== "object") return given.has(name) ? [] : [[name, value]];
-    const items = value.filter((item) => !listOf(name).map(keyOf).includes(keyOf(item)));
-    return items.length > 0 ? [[name, items]] : [];
+    const list = given.get(name);
+    if (typeof value !== "object" || typeof list !== "object") return [];
+    return [[name, value.filter((item) => !list.map(keyOf).includes(keyOf(item)))]];
   });
-  const whole = ([name, value]: Entry): Entry => [name, typeof value === "object" ? value.concat(listOf(name)) : value];
-  return { lacking: objectOf(lacking), restoring: objectOf(lacking.map(whole)) };
+  return objectOf(lacking);
 }
 
 export async function storedVariables(env: NodeJS.ProcessEnv): Promise<LastRun["variables"]> {
   const variables = new Map<string, string | null>();
-  for (const variable of Object.keys(env).filter((name) => name.startsWith("VITRINE_SET_"))) {
+  for (const variable of Object.keys(env).filter(isSettingVariable)) {
     const { checkSetting, environmentSettings } = await import("../node/config.ts");
     for (const [name, value] of environmentSettings({ [variable]: ownValue(env, variable) })) {
       const check = checkSetting(name, value);
@@ -105,33 +105,17 @@ export async function storedVariables(env: NodeJS.ProcessEnv): Promise<LastRun["
 
 export type RunMemory = Awaited<ReturnType<typeof openRunMemory>>;
 
-/** Warns of what this start lacks. Call `save` once the cluster is ready, so that a failed start changes nothing. */
+/** Call `save` once the cluster is ready, so that a failed start changes nothing. */
 export async function openRunMemory(
   raw: RawUpOptions,
-  { path, isNew, cluster }: Pick<DataDirectory, "path" | "isNew" | "cluster">,
+  { path, isNew }: Pick<DataDirectory, "path" | "isNew">,
   { warn }: Pick<Progress, "warn">,
   env = process.env,
 ) {
   const isRestart = env[RESTART_VARIABLE] !== undefined;
   const last = isNew ? null : readLastRun(path);
-  const compared = isRestart ? null : last;
   const given = selectOptions(withAbsolutePaths(raw), (name) => LASTING.test(name) || OF_LATEST_RUN.test(name));
-  const before = selectOptions(compared?.options ?? {}, (name) => name !== "insecure" || !cluster.isSecured);
-  const { lacking, restoring } = compareOptions(before, given);
-  const unset = Object.entries(compared?.variables ?? {}).filter(([name]) => ownValue(env, name) === undefined);
-  const lost = [...unset.map(([name]) => name), ...optionWords(lacking)];
-  const assignments = unset.map(
-    ([name, value]) => `${name}=${value === null ? `"\${${name}:?set it first}"` : quoted(value)} `,
-  );
-  const lasting = selectOptions(before, (name) => LASTING.test(name) && !Object.hasOwn(given, name));
-  const forget = Object.keys(lasting).map((name) => ` --forget ${flagOf(name)}`);
-  if (lost.length > 0)
-    warn(
-      `This start lacks options that the cluster had before: ${lost.join(" ")}\n` +
-        `  To use them again: ${assignments.join("")}${restartCommand(restoring, path)}` +
-        (forget.length > 0 ? `\n  To drop them: ${commandFor(`restart${forget.join("")}`, path)}` : ""),
-    );
-  const options = objectOf(entriesOf({ ...lasting, ...given }).filter((entry) => !DEFAULTS.has(entry.join("="))));
+  const options = objectOf(entriesOf(given).filter((entry) => !DEFAULTS.has(entry.join("="))));
   const variables = await storedVariables(env);
   const save = (ports: ClusterPorts, addresses: ServiceAddresses) => {
     const services = objectOf(availableServices(addresses).map(({ name, url }) => [name, Number(/\d+$/.exec(url))]));

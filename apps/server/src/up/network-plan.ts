@@ -5,6 +5,7 @@ import { brokerSlots } from "../data-directory/cluster-file.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
+import { isSettingVariable } from "../node/setting-variables.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ClusterSecurity, SecurityRequest } from "../secure/cluster-security.ts";
 import { checkRequiredSettings, securityNamesIn } from "../secure/required-settings.ts";
@@ -29,7 +30,7 @@ export async function planNetwork(
   directory: SecurityRequest["directory"],
   { warn }: Pick<Progress, "warn">,
 ): Promise<Outcome<NetworkPlan>> {
-  const hasSettings = Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"));
+  const hasSettings = Object.keys(process.env).some(isSettingVariable);
   const config = hasSettings ? await import("../node/config.ts") : null;
   const given = config?.environmentSettings(process.env) ?? new Map<string, string>();
   const worker = readWorkerProperties(options.connectConfig);
@@ -54,12 +55,7 @@ export async function planNetwork(
     const { openClusterSecurity } = await import("../secure/cluster-security.ts");
     return openClusterSecurity({ options, directory, listeners: listeners.value, given, plan: secure.value, warn });
   };
-  // Correcting a misspelled variable loses nothing.
-  const isUnknown = (name: string) => {
-    const check = given.has(name) ? config?.checkSetting(name, given.get(name)!) : undefined;
-    return check?.ok === true && check.effect === "unknown";
-  };
-  const requiredSettings = isSecured ? securityNames.filter((name) => !isUnknown(name)) : [];
+  const requiredSettings = isSecured ? securityNames : [];
   return { ok: true, value: { listeners: listeners.value, isSecured, requiredSettings, openSecurity } };
 }
 

@@ -9,28 +9,30 @@ import { hostCommand, ownerOf, redirection, refusalOfUp } from "../data-director
 import { type RecognizedDirectory, recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { type LastHostRun, readHostRun } from "../host/last-host-run.ts";
 import { checkPorts, type ClusterPorts, portBlock } from "../layout/ports.ts";
-import { checkSetting, environmentSettings } from "../node/config.ts";
+import { checkSetting, environmentSettings, isKnownSetting } from "../node/config.ts";
+import { settingOf } from "../node/setting-variables.ts";
 import type { Outcome } from "../outcome.ts";
+import { removedNames } from "../secure/required-settings.ts";
 import { upDetached } from "./detach.ts";
 import {
   argumentsOf,
-  compareOptions,
   flagOf,
   type LastRun,
   optionWords,
   readLastRun,
+  replacedItems,
   RESTART_VARIABLE,
   selectOptions,
   withAbsolutePaths,
 } from "./last-run.ts";
 import { planNetwork } from "./network-plan.ts";
 import { createProgress, ignoreClosedOutput, type Progress } from "./progress.ts";
+import { forgetSettings, isStoredOption, isStoredVariable } from "./recall-settings.ts";
 import type { RawUpOptions } from "./up-options.ts";
 import { readInputs, up } from "./up.ts";
 
 interface RestartOptions extends RawUpOptions {
   readonly detach?: boolean;
-  readonly forget?: readonly string[];
 }
 
 export async function restart(
@@ -56,7 +58,7 @@ export async function restart(
     if (isRunning && lock.ready === null) throw new Error(`The cluster in ${dataDir} is starting; retry later.`);
     if (directory.kind === "host") {
       const run = rememberedHostRun(directory, isRunning ? lock.pid : null);
-      const options = recall(run, withAbsolutePaths(given), forget, progress);
+      const options = await recall(run, withAbsolutePaths(given), forget, progress);
       const { restartHost } = await import("../host/restart-host.ts");
       const isOwnPort = (port: number) => isRunning && (run.ports?.includes(port) ?? true);
       const request = { dataDir, options, cwd: existsSync(run.cwd) ? run.cwd : ownCwd, detach, isOwnPort };
@@ -68,7 +70,7 @@ export async function restart(
           `${isRunning ? `\`${commandFor("down", dataDir)}\`, then ` : ""}\`${commandFor("up", dataDir)}\` with ` +
           "your options. Restart a container in the way that you started it.",
       );
-    const raw = recall(last, { ...withAbsolutePaths(given), dataDir }, forget, progress);
+    const raw = await recall(last, { ...withAbsolutePaths(given), dataDir }, forget, progress);
     const cwd = existsSync(last.cwd) ? last.cwd : ownCwd;
     const plainRestart = commandFor("restart", dataDir);
     process.chdir(cwd);
@@ -119,29 +121,29 @@ function rememberedHostRun({ path, hasStrayCluster }: RecognizedDirectory, runni
   return last;
 }
 
-/** Returns the options of the new run, and sets its variables. */
-function recall(
+/** Returns the options of the new run, and sets its variables. The start itself adds the stored settings. */
+async function recall(
   last: Pick<LastRun, "options" | "variables">,
   given: RawUpOptions,
   forget: readonly string[],
   progress: Progress,
 ) {
-  const known = [...Object.keys(last.options).map(flagOf), ...Object.keys(last.variables)];
-  const dropped = forget.map((name) => name.replace(/^--/, ""));
-  const unknown = dropped.find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new Error(`Cannot forget ${unknown}; the remembered options are: ${known.join(", ") || "none"}.`);
+  valueOf(await forgetSettings(forget, Object.keys(last.options)));
+  const dropped = removedNames(process.env);
   if (given.secure) dropped.push("insecure");
-  const kept = selectOptions(last.options, (name) => !dropped.includes(flagOf(name)));
+  const kept = selectOptions(last.options, (name) => !dropped.includes(flagOf(name)) && !isStoredOption(name));
   const reused = optionWords(selectOptions(kept, (name) => !Object.hasOwn(given, name)));
   for (const [name, value] of Object.entries(last.variables)) {
-    if (dropped.includes(name) || Object.hasOwn(process.env, name)) continue;
+    if (dropped.includes(settingOf(name)) || Object.hasOwn(process.env, name)) continue;
+    // A later release may have removed the setting.
+    if (!isKnownSetting(settingOf(name))) continue;
     if (value === null) throw new Error(`The value of ${name} is not stored. Set it again, or add --forget ${name}.`);
+    if (isStoredVariable(name)) continue;
     Object.assign(process.env, { [name]: value });
     reused.unshift(name);
   }
   if (reused.length > 0) progress.line(`Reusing ${reused.join(" ")}`);
-  const replaced = optionWords(compareOptions(kept, { ...kept, ...given }).lacking);
+  const replaced = optionWords(replacedItems(last.options, given));
   if (replaced.length > 0) progress.warn(`The given options replace ${replaced.join(" ")}; repeat it to use both.`);
   return { ...kept, ...given };
 }
@@ -160,7 +162,7 @@ async function checkStart(raw: RawUpOptions, running: ClusterPorts | null): Prom
   const known = valueOf(parseClusterFile(readFileSync(file, "utf8"), file));
   const cluster = valueOf(fitClusterFile(known, options, path));
   const { length } = cluster.brokers;
-  const topic = declared?.topics.find(({ replication }) => (replication ?? 0) > length);
+  const topic = declared?.topics.find(({ replication, wasApplied }) => !wasApplied && (replication ?? 0) > length);
   if (topic)
     throw new Error(`${topic.at}: replication factor ${topic.replication} exceeds the broker count, ${length}.`);
   const directory = { path, cluster, wasSecured: known.isSecured === true };

@@ -40,6 +40,7 @@ export interface RawUpOptions extends InitOptions, RawServerOptions, RawAttached
   readonly restart?: string;
   readonly readyFile?: string;
   readonly json?: boolean;
+  readonly forget?: readonly string[];
 }
 
 /** The most brokers that the port block (layout/ports.ts) allows. */

@@ -1,6 +1,6 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { counted } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { childEnv } from "../supervisor/child-env.ts";
@@ -18,7 +18,7 @@ import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { checkDiskSpace } from "../data-directory/disk-space.ts";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { checkOwners } from "../data-directory/node-directory.ts";
-import { checkFileSystem } from "../data-directory/file-system.ts";
+import { allowsSharedFileSystem, checkFileSystem } from "../data-directory/file-system.ts";
 import { isKept, KEPT_MINUTES } from "./kept-cluster.ts";
 import { openRunMemory } from "./last-run.ts";
 import { onShutdown } from "./shutdown-triggers.ts";
@@ -30,12 +30,14 @@ import { reportReplacements, RESTART_COMMAND, RESTART_CONTAINER } from "../repla
 import { INSTALLATION } from "../installation.ts";
 import type { ManagedProcess } from "../supervisor/managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
+import { isSettingVariable } from "../node/setting-variables.ts";
 import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { type NetworkPlan, planNetwork } from "./network-plan.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { finishGrowth, prepareQuorum } from "../quorum/up-hooks.ts";
 import { removeReadyFile } from "./ready-file.ts";
+import { forgetSettings, recallSettings } from "./recall-settings.ts";
 import { resizer } from "./resize.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
@@ -48,19 +50,19 @@ import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
 
-/** Only a container passes `identity`. Its runtime restarts it, so its options are not remembered. */
+/** Only a container passes `identity`. Its runtime restarts it, so it has no file for `vitrine restart`. */
 export async function up(
-  raw: RawUpOptions,
+  given: RawUpOptions,
   identity?: ClusterIdentity,
-  progress = createProgress(process.stdout, process.stderr, raw.json ?? false),
+  progress = createProgress(process.stdout, process.stderr, given.json ?? false),
 ): Promise<void> {
   const startedAtMs = performance.now();
-  const inputs = await readInputs(raw);
-  if (!inputs.ok) return fail(progress, inputs.message);
-  const { options, attached, declared } = inputs.value;
-  const { ephemeral, dataDir } = options;
-  const refusal = ephemeral ? null : refusalOfUp(recognizeDirectory(dataDir));
+  const refusal = given.ephemeral ? null : refusalOfUp(recognizeDirectory(given.dataDir ?? "data"));
   if (refusal !== null) return fail(progress, refusal);
+  const inputs = await readInputs(given);
+  if (!inputs.ok) return fail(progress, inputs.message);
+  const { raw, settings, options, attached, declared } = inputs.value;
+  const { ephemeral, dataDir } = options;
   if (!ephemeral && isForeign(dataDir)) {
     const stopped = (await import("../container/volume-lock.ts")).checkNodesStopped(dataDir);
     if (!stopped.ok) return fail(progress, stopped.message);
@@ -76,6 +78,8 @@ export async function up(
     directory.value.release();
     fail(progress, message);
   };
+  const unsafe = ephemeral ? null : checkFileSystem(directory.value.path, allowsSharedFileSystem());
+  if (unsafe !== null) return failAndRelease(unsafe);
   const owned = await checkOwners(cluster.clusterId, nodesOf(directory.value.path, cluster));
   if (!owned.ok) return failAndRelease(owned.message);
   const memory = ephemeral || identity ? null : await openRunMemory(raw, directory.value, progress);
@@ -96,9 +100,7 @@ export async function up(
   if (!quorum.ok) return failAndRelease(quorum.message);
   const diskWarning = checkDiskSpace(directory.value, ephemeral);
   if (diskWarning !== null) progress.line(diskWarning);
-  const fileSystemWarning = ephemeral ? null : checkFileSystem(directory.value.path);
-  if (fileSystemWarning !== null) progress.warn(fileSystemWarning);
-  await warnOfUnknownSettings(progress);
+  if (settings?.notice) progress.line(settings.notice);
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);
   const ownAdvice = ephemeral ? RESTART_COMMAND : `run \`${commandFor("restart", directory.value.path)}\``;
@@ -106,7 +108,7 @@ export async function up(
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
   const warn = (text: string) => progress.warn(text);
   const exits = new ExitHistory({ dataDir: directory.value.path, host: hostname(), hostNode: null, warn });
-  const plan = { options, attached, directory: quorum.value, memory, progress, startedAtMs, exits };
+  const plan = { options, attached, directory: quorum.value, memory, settings, progress, startedAtMs, exits };
   await startWithRetries(
     start,
     { ...plan, declared, ports: ports.value, listeners, security: security.value, requiredSettings },
@@ -114,15 +116,30 @@ export async function up(
   );
 }
 
-/** Validates the options and reads the files that they name. */
-export async function readInputs(raw: RawUpOptions): Promise<Outcome<Pick<Run, "options" | "attached" | "declared">>> {
+type Inputs = Pick<Run, "options" | "attached" | "declared" | "settings"> & { readonly raw: RawUpOptions };
+
+/** Adds the stored options and variables, validates them all, and reads the files that they name. */
+export async function readInputs({ forget, ...given }: RawUpOptions): Promise<Outcome<Inputs>> {
+  const forgotten = await forgetSettings(forget);
+  if (!forgotten.ok) return forgotten;
+  const recalled = given.ephemeral ? null : await recallSettings(resolve(given.dataDir ?? "data"), given);
+  if (recalled?.ok === false) return recalled;
+  const settings = recalled?.value ?? null;
+  const raw = settings?.raw ?? given;
+  Object.assign(process.env, settings?.variables);
+  // The setting definitions are loaded only if they are needed.
+  if (Object.keys(process.env).some(isSettingVariable)) {
+    const known = (await import("../node/config.ts")).checkVariableNames(process.env);
+    if (!known.ok) return known;
+  }
   const options = parseUpOptions(raw, isSecuredDirectory);
   if (!options.ok) return options;
   const attached = await attachedSpecsOf(raw);
   if (!attached.ok) return attached;
   const declared = await declaredStateOf(raw);
   if (!declared.ok) return declared;
-  return { ok: true, value: { options: options.value, attached: attached.value, declared: declared.value } };
+  const value = { raw, settings, options: options.value, attached: attached.value, declared: declared.value };
+  return { ok: true, value };
 }
 
 async function startWithRetries(
@@ -172,14 +189,6 @@ async function attachedSpecsOf(raw: RawUpOptions): Promise<Outcome<readonly Atta
     return { ok: true, value: [] };
   const { parseAttachFlags } = await import("../attach/attached-specs.ts");
   return parseAttachFlags(attach, raw);
-}
-
-/** Loads the setting definitions only if a `VITRINE_SET_` variable exists. */
-async function warnOfUnknownSettings(progress: Progress): Promise<void> {
-  if (!Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"))) return;
-  const { unknownVariables } = await import("../node/config.ts");
-  for (const name of unknownVariables(process.env))
-    progress.warn(`${name} is ignored: it is not a known broker setting.`);
 }
 
 function reportSecurityChange({ cluster, isNew, wasSecured }: DataDirectory, raw: RawUpOptions, progress: Progress) {
@@ -311,9 +320,12 @@ async function run(plan: Run): Promise<StartFailure | null> {
     );
   markEstablished();
   storeRequiredSettings(directory.path, plan.requiredSettings, (text) => progress.warn(text));
+  const saveError = plan.settings?.save();
+  if (saveError) return { message: saveError, hasServed, needsLogs: false };
   await finishGrowth({ directory, bootstrap: layout.internalBootstrap, access, progress, stop });
   hold.onNodesReady();
-  const initError = await reportingSlowStart(createDeclared(plan.declared, target), () => DECLARED_STATE, plan);
+  const created = await reportingSlowStart(createDeclared(plan.declared, target), () => DECLARED_STATE, plan);
+  const initError = created ?? plan.settings?.save(plan.declared) ?? null;
   if (initError === null) await hold.release();
   if (stop.begun) return null;
   if (initError !== null) return { message: initError, hasServed, needsLogs: false };

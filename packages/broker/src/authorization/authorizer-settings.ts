@@ -1,5 +1,5 @@
 /** The authorizer's settings. They are read only at start-up (BA10). */
-import { readPrincipal } from "@vitrine/core";
+import { readPrincipal, SERVICE_RESOURCES } from "@vitrine/core";
 import { type AuthorizerSettings, groupRolesIn } from "@vitrine/security";
 
 const STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -13,7 +13,8 @@ export function hasAuthorizer(properties: Properties): boolean {
 }
 
 export function authorizerSettings(properties: Properties): AuthorizerSettings {
-  const reserved = listSetting(properties, RESERVED, ",").flatMap((entry) => readResource(entry) ?? []);
+  const entries = [...(hasAuthorizer(properties) ? SERVICE_RESOURCES : []), ...listSetting(properties, RESERVED, ",")];
+  const reserved = [...new Set(entries)].flatMap((entry) => readResource(entry) ?? []);
   const groupRoles = groupRolesIn(properties);
   return {
     superUsers: new Set(listSetting(properties, "super.users", ";")),

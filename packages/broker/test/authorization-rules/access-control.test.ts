@@ -1,5 +1,5 @@
 /** What surrounds the rules: the authorizer's settings and state, the log of denials, and errors in a rule. */
-import { aclText, ANONYMOUS, NODE_PRINCIPAL } from "@vitrine/core";
+import { aclText, ANONYMOUS, NODE_PRINCIPAL, SERVICE_RESOURCES } from "@vitrine/core";
 import { DEAD_LETTER_TOPIC } from "@vitrine/metadata";
 import { ApiKey, newProduceRequest, newProduceRequestTopicProduceData } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -12,6 +12,20 @@ import { authorize, imageWith, nodeWith } from "./harness.ts";
 const OPEN = { "authorizer.class.name": " " };
 const STANDARD = { "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer" };
 const propertiesOf = (settings: Record<string, string>) => new Map(Object.entries({ ...STANDARD, ...settings }));
+
+test("AC16 an authorizer reserves the services' resources without being told to", () => {
+  const properties = propertiesOf({
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  });
+  expect(authorizerSettings(properties).reserved).toEqual(
+    expect.arrayContaining(
+      ["_vitrine-sql-*", "connect-configs", "_schemas"].map((resourceName) => ({
+        resourceType: "TOPIC",
+        resourceName,
+      })),
+    ),
+  );
+});
 
 test("settings are read without their spaces and empty items", () => {
   expect(authorizerSettings(new Map())).toEqual({ superUsers: new Set(), allowIfNoAcl: false });
@@ -26,6 +40,7 @@ test("settings are read without their spaces and empty items", () => {
     superUsers: new Set(["User:CN=a,O=b", "User:c"]),
     allowIfNoAcl: true,
     reserved: [
+      ...SERVICE_RESOURCES.map(() => expect.anything()),
       { resourceType: "TOPIC", resourceName: "a" },
       { resourceType: "GROUP", resourceName: "b:c*" },
       { resourceType: "TRANSACTIONAL_ID", resourceName: "long" },

@@ -37,6 +37,8 @@ export const BROKER_CONFIGS: readonly ConfigDef[] = [
 
 const byName = new Map([...BROKER_CONFIGS, ...VITRINE].map((def) => [def.name, def]));
 
+export const brokerConfigNames = (): Iterable<string> => byName.keys();
+
 /** The definition of a broker setting, or undefined for an unknown name. */
 export function brokerConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);

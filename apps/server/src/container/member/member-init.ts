@@ -10,6 +10,7 @@ import type { DeclaredState } from "../../init/declared-state.ts";
 import { createDeclared } from "../../init/init-hooks.ts";
 import { StartupHold, type SetHold } from "../../init/startup-hold.ts";
 import type { Progress } from "../../up/progress.ts";
+import type { RecalledSettings } from "../../up/recall-settings.ts";
 import { withInitLock } from "./init-lock.ts";
 import type { MemberPlan } from "./member-plan.ts";
 
@@ -33,6 +34,7 @@ export async function initialiseCluster(
   { url, start: access }: GatewayLaunch,
   hold: StartupHold,
   progress: Progress,
+  settings: Pick<RecalledSettings, "save">,
 ): Promise<string | null> {
   const api = initApi(url, access);
   const target = { url, access, dataDir, progress };
@@ -43,7 +45,7 @@ export async function initialiseCluster(
   await awaitBrokers(api, Math.max(needed, isExclusive ? byDefault : 1), NEEDED_BROKERS_WITHIN_MS, progress);
   await awaitBrokers(api, byDefault, BROKERS_WITHIN_MS, progress);
   hold.onNodesReady();
-  const create = () => createDeclared(declared, target);
+  const create = async () => (await createDeclared(declared, target)) ?? settings.save(declared);
   const error = await (isExclusive ? withInitLock(api, identity.nodeId, progress, create) : create()).catch(
     (thrown: unknown) => `Cannot create the declared state: ${errorMessageOf(thrown)}`,
   );

@@ -17,6 +17,8 @@ export interface MemberListeners {
   /** null on a dedicated controller. */
   readonly broker: {
     readonly clients: readonly MemberListener[];
+    /** The client listener that Kafka would replicate through. */
+    readonly interBrokerName: string;
     readonly internal: MemberListener;
     readonly http: MemberListener;
   } | null;
@@ -72,7 +74,12 @@ export function memberListeners(properties: Properties, quorum: QuorumPlan, netw
   const ports = portBlock(network.port, 1, 0, true).brokers[0]!;
   return {
     peer: controllerPeer ?? own(PEER_LISTENER, ports.peer),
-    broker: { clients, internal: own(INTERNAL_LISTENER, ports.internal!), http: own(HTTP_LISTENER, ports.http) },
+    broker: {
+      clients,
+      interBrokerName: interBroker.bound.name,
+      internal: own(INTERNAL_LISTENER, ports.internal!),
+      http: own(HTTP_LISTENER, ports.http),
+    },
     warnings,
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseNodeConfig } from "../../node/config.ts";
-import { isSecured } from "../../node/security/protocols.ts";
+import { authenticatesAnywhere, isSecured } from "../../node/security/protocols.ts";
 import { planContainer } from "../container-plan.ts";
 import { imageSettings } from "../image-settings.ts";
 import { type MemberRequest, planMember } from "./member-plan.ts";
@@ -24,13 +24,18 @@ const protocols = (client: string, controller: string) => ({
 });
 
 /** Also checks that a node accepts the configuration. */
+const TLS_FOR_CLIENTS = {
+  KAFKA_LISTENERS: "PLAINTEXT://:9092,SSL://:9094,CONTROLLER://:9093",
+  KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://a:9092,SSL://a:9094",
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
+};
+
 function planned(env: Record<string, string>, request: Partial<MemberRequest> = {}) {
   const container = planContainer(imageSettings({ ...COMBINED, ...env }, ""), false);
   if (!container.ok) throw new Error(container.message);
   const plan = planMember({ ...container.value, raw: {}, secret: null, hostname: "own", volume: "empty", ...request });
   if (!plan.ok) throw new Error(plan.message);
-  if (plan.value !== null)
-    expect(parseNodeConfig(JSON.stringify(plan.value.node), {}, "")).toMatchObject({ config: { unknown: [] } });
+  if (plan.value !== null) expect(parseNodeConfig(JSON.stringify(plan.value.node), {}, "")).toMatchObject({ ok: true });
   return plan.value;
 }
 
@@ -72,7 +77,7 @@ test("CM4 unauthenticated nodes agree on a secret without CLUSTER_ID", () => {
 
 test.each([
   protocols("SASL_PLAINTEXT", "PLAINTEXT"),
-  protocols("SSL", "PLAINTEXT"),
+  TLS_FOR_CLIENTS,
   protocols("PLAINTEXT", "SASL_PLAINTEXT"),
   { ...BROKER, ...protocols("PLAINTEXT", "SASL_PLAINTEXT") },
   { ...CONTROLLER, KAFKA_AUTHORIZER_CLASS_NAME: "org.apache.kafka.metadata.authorizer.StandardAuthorizer" },
@@ -81,8 +86,14 @@ test.each([
   expect(() => planned(env)).toThrow("set VITRINE_CLUSTER_SECRET in every container");
   expect(() => planned(env, { secret: "short" })).toThrow("fewer than 16 characters");
   const plan = planned(env, { secret })!;
-  expect(plan).toMatchObject({ secret, node: { "vitrine.http.nodes.only": "true" } });
+  expect(plan).toMatchObject({ secret, node: { "vitrine.http.authentication.enable": "false" } });
+  expect(authenticatesAnywhere(new Map(Object.entries(plan.node)))).toBe(true);
   expect(isSecured(new Map(Object.entries(plan.node)))).toBe(true);
+});
+
+test("CM5 a TLS inter-broker listener is rejected", () => {
+  for (const name of ["KAFKA_INTER_BROKER_LISTENER_NAME", "KAFKA_SECURITY_INTER_BROKER_PROTOCOL"])
+    expect(() => planned({ ...TLS_FOR_CLIENTS, [name]: "SSL" }, { secret })).toThrow("Listener SSL cannot use SSL");
 });
 
 const advertising = (address: string) => ({ ...BROKER, KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://${address}` });

@@ -155,6 +155,8 @@ function configure(
     "vitrine.log.file": join(dataDir, "logs", `${roles[0]}-${nodeId}.log`),
     ...objectOf(given),
     ...common,
+    // CM5: users sign in at the gateway.
+    "vitrine.http.authentication.enable": "false",
     "node.id": String(nodeId),
     "process.roles": roles.join(),
     listeners: all.map(({ bound }) => formatEndpoint(bound)).join(),

@@ -26,14 +26,17 @@ export function memberSecurity(
   const controllers = listOf(properties, "controller.listener.names").map((name) => name.toUpperCase());
   const clients = broker?.clients.map(({ bound }) => bound.name) ?? [];
   const own = [...controllers, PEER_LISTENER, HTTP_LISTENER];
-  const encrypted = own.find((name) => usesTls(protocol(name)));
-  if (encrypted !== undefined)
+  // Replication would use the plaintext peer listener instead of an encrypted inter-broker listener.
+  const encrypted = [...own, ...(broker ? [broker.interBrokerName] : [])].find((name) => usesTls(protocol(name)));
+  if (encrypted !== undefined) {
+    const other = own.includes(encrypted)
+      ? ""
+      : " Otherwise, name a listener without TLS in inter.broker.listener.name.";
     return failure(
-      `Listener ${encrypted} cannot use ${protocol(encrypted)} in a cluster of containers; ${USE_BUNDLE}.`,
+      `Listener ${encrypted} cannot use ${protocol(encrypted)}, because traffic between containers is not ` +
+        `encrypted; ${USE_BUNDLE}.${other}`,
     );
-  const warnings = clients.some((name) => usesTls(protocol(name)))
-    ? [`Traffic between the containers is not encrypted, whatever the inter-broker listener uses; ${USE_BUNDLE}.`]
-    : [];
+  }
   const protections = [
     ...[...clients, ...own].flatMap((name) =>
       protocol(name) === "PLAINTEXT" ? [] : `listener ${name} uses ${protocol(name)}`,
@@ -41,12 +44,11 @@ export function memberSecurity(
     ...(hasAuthorizer(properties) ? ["ACLs are enabled"] : []),
     ...(properties.get("vitrine.http.authentication.enable") === "true" ? ["HTTP authentication is enabled"] : []),
   ];
-  if (secret === null && protections.length > 0) {
-    const message = `The nodes need a secret to authenticate each other, because ${protections[0]}; ${SET_SECRET}.`;
-    return failure([message, ...warnings].join(" "));
-  }
+  if (secret === null && protections.length > 0)
+    return failure(`The nodes need a secret to authenticate each other, because ${protections[0]}; ${SET_SECRET}.`);
   if (secret !== null && secret.length < SECRET_CHARACTERS_MIN)
     return failure(`${SECRET_VARIABLE} has fewer than ${SECRET_CHARACTERS_MIN} characters; ${SET_SECRET}.`);
+  const warnings: string[] = [];
   const open = clients.filter((name) => protocol(name) === "PLAINTEXT");
   if (open.length > 0)
     warnings.push(`Open to the network without encryption or authentication: Kafka listener ${open.join(", ")}.`);
@@ -54,7 +56,6 @@ export function memberSecurity(
   const peer = `${PEER_LISTENER}:${secret === null ? "PLAINTEXT" : "SASL_PLAINTEXT"}`;
   const settings = {
     "listener.security.protocol.map": [...clients.map((name) => `${name}:${protocol(name)}`), peer].join(),
-    ...(secret !== null && { "vitrine.http.nodes.only": "true" }),
   };
   return { ok: true, value: { secret: secret ?? `unauthenticated-${clusterId}`, settings, warnings } };
 }

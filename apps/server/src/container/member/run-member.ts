@@ -5,17 +5,18 @@ import { lockOf } from "../../data-directory/data-directory.ts";
 import { makeRoomToStart } from "../../data-directory/disk-space.ts";
 import { lostDirectoryNotice } from "../../data-directory/established.ts";
 import { checkOwners } from "../../data-directory/node-directory.ts";
-import { checkFileSystem } from "../../data-directory/file-system.ts";
+import { checkFileSystem, SHARED_FILE_SYSTEM } from "../../data-directory/file-system.ts";
 import { type GatewayLaunch, planGateway } from "../../gateway/gateway-plan.ts";
 import { HostSupervisor } from "../../host/host-supervisor.ts";
 import { declaredStateOf } from "../../init/init-hooks.ts";
 import { hostPort, reachable } from "../../layout/layout.ts";
-import type { Outcome } from "../../outcome.ts";
+import { type Outcome, failure } from "../../outcome.ts";
 import { checkRequiredSettings, storeRequiredSettings } from "../../secure/required-settings.ts";
 import { reportReplacements, RESTART_CONTAINER } from "../../replaced-installation.ts";
 import { childEnv } from "../../supervisor/child-env.ts";
 import type { Progress } from "../../up/progress.ts";
 import { type ReadyReport, removeReadyFile, saveReadyFile } from "../../up/ready-file.ts";
+import type { RecalledSettings } from "../../up/recall-settings.ts";
 import { onShutdown } from "../../up/shutdown-triggers.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";
 import { initialiseCluster, memberHold } from "./member-init.ts";
@@ -28,7 +29,12 @@ import { reportWaiting } from "./voter-probe.ts";
 const THREAD_POOL_SIZE = "16";
 
 /** Resolves when the node is ready, or with the reason why nothing was started. A later failure ends this process. */
-export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: Progress): Promise<Outcome<void>> {
+export async function runMember(
+  plan: MemberPlan,
+  settings: RecalledSettings,
+  progress: Progress,
+): Promise<Outcome<void>> {
+  const { raw } = settings;
   const { dataDir, readyFile } = plan.options;
   const { nodeId, roles, clusterId } = plan.identity;
   const declared = await declaredStateOf(raw);
@@ -38,6 +44,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   if (!owned.ok) return owned;
   const kept = checkRequiredSettings(dataDir, plan.securityNames);
   if (!kept.ok) return kept;
+  const unsafe = checkFileSystem(dataDir, plan.node[SHARED_FILE_SYSTEM] === "true");
+  if (unsafe !== null) return failure(unsafe);
   makeRoomToStart(dataDir);
   const files = writeVolume(plan);
   if (!files.ok) return files;
@@ -73,8 +81,7 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   removeReadyFile(readyFile);
   reportReplacements(RESTART_CONTAINER, (message) => progress.warn(message));
   for (const warning of plan.warnings) progress.warn(warning);
-  const fileSystemWarning = checkFileSystem(dataDir);
-  if (fileSystemWarning !== null) progress.warn(fileSystemWarning);
+  if (settings.notice !== null) progress.line(settings.notice);
   if (gateway === null && declared.value !== null)
     progress.warn("A dedicated controller does not create declared topics or users; declare them on a broker.");
   progress.line(`Vitrine: starting node ${nodeId} (${roles.join(" and ")}) of cluster ${clusterId} in ${dataDir}`);
@@ -85,7 +92,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   const error = await supervisor
     .start()
     .finally(stopReporting)
-    .then((failed) => failed ?? (gateway && initialiseCluster(plan, declared.value, gateway, hold, progress)))
+    .then((failed) => failed ?? settings.save())
+    .then((failed) => failed ?? (gateway && initialiseCluster(plan, declared.value, gateway, hold, progress, settings)))
     .catch(errorMessageOf);
   if (error !== null && !stop.begun) {
     progress.fail(error);

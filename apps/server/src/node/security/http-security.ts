@@ -5,9 +5,12 @@ import { HTTP_LISTENER, isLoopback, type Logger, PEER_LISTENER } from "@vitrine/
 import type { Cluster } from "@vitrine/kafka-client/engine";
 import type { ApiSecurity } from "@vitrine/http-api";
 import type { NodeSecurity } from "./node-security.ts";
-import { ListenerSettingError, type Properties } from "./protocols.ts";
+import { authenticatesAnywhere, ListenerSettingError, type Properties } from "./protocols.ts";
 
 export interface HttpSecurityParts {
+  /** `shared`: the port of the only broker, which is the gateway too. */
+  readonly port: "broker" | "gateway" | "shared";
+  /** A gateway has only the security settings, and none if nothing is secured. */
   readonly properties: Properties;
   readonly nodeSecurity: NodeSecurity;
   readonly broker: Broker;
@@ -23,16 +26,16 @@ export interface HttpSecurityParts {
 }
 
 const ENABLE = "vitrine.http.authentication.enable";
-const NODES_ONLY = "vitrine.http.nodes.only";
 const SECRET_CHARACTERS_MIN = 16;
 
 /** undefined without TLS, authentication and ACLs. Throws ListenerSettingError. */
 export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSecurity | undefined> {
   const { properties, nodeSecurity, broker, cluster, host, ticket, logger } = parts;
-  // A gateway with this setting serves its users as usual, and identifies itself to the brokers.
-  const identifiesNodes = isEnabled(properties, NODES_ONLY);
-  const servesNodesOnly = identifiesNodes && broker.config.roles.broker;
-  const requiresAuthentication = isEnabled(properties, ENABLE) && !servesNodesOnly;
+  const requiresAuthentication = isEnabled(properties, ENABLE);
+  // Otherwise this port would serve without credentials what the Kafka ports protect.
+  const servesNodesOnly = parts.port === "broker" && !requiresAuthentication && authenticatesAnywhere(properties);
+  // Such brokers accept only a gateway that identifies itself.
+  const identifiesNodes = servesNodesOnly || (parts.port === "gateway" && properties.size > 0);
   const tls = nodeSecurity.tlsOf(HTTP_LISTENER);
   if (!requiresAuthentication && !identifiesNodes && tls === undefined && !broker.access.isEnabled) return undefined;
   // Any holder of a page token can test guesses offline, and the secret lets an HTTP caller act as a node.

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { pathToFileURL } from "node:url";
 import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { unknownVariables } from "../config.ts";
+import { checkVariableNames } from "../config.ts";
 import { IdentityProvider } from "./identity-provider.ts";
 
 const newKey = () => ({ kid: randomUUID(), ...generateKeyPairSync("ed25519") });
@@ -154,7 +154,9 @@ test.each([
   expect(() => open({ "vitrine.oidc.client.id": "console", ...settings }).provider.signIn()).toThrow(message);
 });
 
-test("a misspelled setting is reported", () => {
+test("a misspelled setting is rejected", () => {
   const env = { VITRINE_SET_VITRINE_OIDC_ALLOWED_GROUPS: "a", VITRINE_SET_VITRINE_OIDC_ALLOW_GROUPS: "a" };
-  expect(unknownVariables(env)).toEqual(["VITRINE_SET_VITRINE_OIDC_ALLOW_GROUPS"]);
+  expect(checkVariableNames(env)).toMatchObject({
+    message: expect.stringMatching(/_ALLOW_GROUPS is .*_ALLOWED_GROUPS/),
+  });
 });

@@ -43,18 +43,6 @@ export function secureListeners(parts: SecurityParts): SecuredListeners {
     if (endpoint.name !== INTERNAL_LISTENER) return { ...endpoint, security: secureClients(endpoint, parts) };
     return { ...endpoint, security: isSecured(properties) ? peer : clientSecurity() };
   });
-  const authenticates = ({ security }: (typeof clients)[number]) =>
-    security !== peer && (security.sasl !== null || security.tls?.clientAuth === "required");
-  const isHttpOpen = ["vitrine.http.authentication.enable", "vitrine.http.nodes.only"].every(
-    (name) => properties.get(name) !== "true",
-  );
-  if (listen.http && clients.some(authenticates) && isHttpOpen) {
-    logger(
-      "warn",
-      `Kafka clients must authenticate, but HTTP port ${listen.http.port} serves the same topics without ` +
-        "authentication; set vitrine.http.authentication.enable=true",
-    );
-  }
   if (tls === undefined && !isLoopback(listen.peer.host) && clients.some(({ security }) => security.tls !== null)) {
     const name = configuredName(properties, PEER_LISTENER);
     logger("warn", `clients use TLS, but replication uses the plaintext listener ${name}; map it to SSL`);

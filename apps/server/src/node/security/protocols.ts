@@ -56,6 +56,16 @@ export function isSecured(properties: Properties): boolean {
   );
 }
 
+/** Whether a listener requires SASL, or a client listener a certificate. Throws ListenerSettingError. */
+export function authenticatesAnywhere(properties: Properties): boolean {
+  const peer = configuredName(properties, PEER_LISTENER);
+  return boundNamesOf(properties).some((name) => {
+    const protocol = protocolOf(properties, name);
+    if (protocol !== "SSL" || name === peer || isReservedListener(name)) return usesSasl(protocol);
+    return listenerSettings(properties, name)("ssl.client.auth")?.trim().toLowerCase() === "required";
+  });
+}
+
 /**
  * The name under which a listener is configured. The internal listener shares the settings of the peer listener, which
  * in Kafka's form is the first controller listener.
