@@ -70,6 +70,34 @@ test("the gateway accepts a page token within its scope, and a session cookie on
   expect([await statusFrom(cluster.url), await statusFrom("https://other.example")]).toEqual([200, 403]);
 });
 
+test("XC16 revoking a token stops the queries that it created and no others, until they are transferred", async () => {
+  const owner = await cluster.createUser("deployer", { role: "admin" });
+  const createWithToken = async (name: string) => {
+    const { id, token } = (await (await post(owner, "/tokens", { name }, JSON_BODY)).json()) as Json;
+    const client = {
+      fetch: (path: string, init?: RequestInit) =>
+        fetch(new URL(path, cluster.url), { ...init, headers: { authorization: `Bearer ${String(token)}` } }),
+    };
+    // One passes the gateway, and one does not.
+    const url = name === "leaked" ? "/sql" : `${cluster.ready.ksql}/sql`;
+    await runSql(client, `CREATE STREAM ${name} AS SELECT * FROM payroll`, url);
+    return String(id);
+  };
+  const ids = [await createWithToken("leaked"), await createWithToken("kept")];
+  const states = async () => {
+    const { queries } = await cluster.json<{ queries: { sink: string; state: string }[] }>("/sql/catalog");
+    return ["LEAKED", "KEPT"].map((name) => queries.find(({ sink }) => sink === name)?.state);
+  };
+  const poll = { timeout: 90_000, interval: 500 };
+  await expect.poll(states, poll).toEqual(["RUNNING", "RUNNING"]);
+  await owner.fetch(`/tokens/${ids[0]}`, { method: "DELETE" });
+  await expect.poll(states, poll).toEqual(["ERROR", "RUNNING"]);
+  await owner.fetch(`/tokens/${ids[1]}`, { method: "DELETE" });
+  await expect.poll(states, poll).toEqual(["ERROR", "ERROR"]);
+  expect((await post(cluster, "/users/deployer/transfer", { to: "admin" }, JSON_BODY)).status).toBe(200);
+  await expect.poll(states, poll).toEqual(["RUNNING", "RUNNING"]);
+}, 240_000);
+
 test("open streams end when a permission or the password is revoked", async () => {
   const revocations = [
     {

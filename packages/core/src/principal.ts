@@ -15,6 +15,8 @@ export interface Principal {
   readonly loginId?: string;
   /** Distinguishes the holders of one user's key-limited page tokens. It has no effect on ACLs or `principalKey`. */
   readonly visitorId?: string;
+  /** The requester's API token, whose revocation ends what runs in its name. It has no effect on `principalKey`. */
+  readonly tokenId?: string;
 }
 
 /** The principal of an unauthenticated requester. */

@@ -94,7 +94,8 @@ class Delegation {
     const asserted = secret === null ? null : principalOfNodeAuthorization(secret, authorization ?? "");
     if (asserted?.type === NODE_PRINCIPAL.type) return nodeIdentity(asserted);
     // Each assertion has its own expiry time, so its text never repeats.
-    const caller = asserted === null ? [address, authorization] : [principalKey(asserted)];
+    const caller =
+      asserted === null ? [address, authorization] : [principalKey(asserted), asserted.tokenId, "asserted"];
     const key = createHmac("sha256", this.#hashKey).update(JSON.stringify(caller)).digest("base64");
     const credentials = credentialsIn({ authorization });
     const slot = credentials?.kind === "basic" ? `${address} ${credentials.user}` : key;
@@ -163,6 +164,7 @@ class Delegation {
     const principal: Principal = {
       ...name,
       ...(host !== null && { host }),
+      ...(user.token_id !== undefined && { tokenId: user.token_id }),
       ...(scope !== null && { scope: scope.map(grantOfRow) }),
       ...(sso && {
         sso: { groups: sso.groups, ...(sso.former_name !== undefined && { formerName: sso.former_name }) },

@@ -142,6 +142,7 @@ export const SessionUser = Type.Object({
       former_name: Type.Optional(Type.String({ description: "the JWT's sub claim, whose ACLs apply too" })),
     }),
   ),
+  token_id: Type.Optional(Type.String({ description: "the API token that the caller used" })),
   api_token_max_days: Type.Optional(
     Type.Integer({ description: "after an OIDC sign-in: the longest lifetime of a new API token; 0 allows none" }),
   ),

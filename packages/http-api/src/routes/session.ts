@@ -52,7 +52,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
         rejectUnauthenticated(authenticationFailure);
       // HA17: a service is looking up a user that it authenticated earlier.
       const { method, principal } = identity;
-      if (method === "node" && !isNode(principal) && security?.authenticator?.mayExist(principal.name) === false)
+      if (method === "node" && !isNode(principal) && security?.authenticator?.mayExist(principal) === false)
         rejectUnauthenticated(INVALID_TOKEN);
       return reply.header("cache-control", "no-store").send(sessionReply(context, { headers, identity }));
     },
@@ -185,6 +185,7 @@ function sessionUser(identity: Identity, authenticator: Authenticator | undefine
     ...(sso && {
       sso: { groups: [...sso.groups], ...(sso.formerName !== undefined && { former_name: sso.formerName }) },
     }),
+    ...(principal.tokenId !== undefined && { token_id: principal.tokenId }),
     ...(tokenMaxDays !== null && { api_token_max_days: tokenMaxDays }),
     role: roleOf(shown, text),
     super_user: isSuperUser,

@@ -16,6 +16,7 @@ import {
   type Logger,
   loginEpoch,
   NODE_PRINCIPAL,
+  type Principal,
   type SsoClaims,
   userNames,
 } from "@vitrine/core";
@@ -192,9 +193,10 @@ export class Authenticator {
     return isSsoSession ? (this.oidc?.settings.apiTokenMaxDays ?? null) : null;
   }
 
-  /** HA17: false only if nothing could authenticate this user. An attached cluster has no list of tokens or users. */
-  mayExist(user: string): boolean {
+  /** HA17: false only if nothing could authenticate this user, or its token is revoked. */
+  mayExist({ name: user, tokenId }: Pick<Principal, "name" | "tokenId">): boolean {
     const { accounts } = this;
+    if (tokenId !== undefined && accounts.tokens?.all().has(tokenId) === false) return false;
     if (isBlocked(accounts.users?.stateOf(user))) return false;
     if (accounts.fingerprintOf(user) !== null || accounts.tokens === undefined) return true;
     if ((this.oidc !== null || this.#jwts !== null) && this.providerLogin(user) !== null) return true;
@@ -213,6 +215,7 @@ export class Authenticator {
       ...(scope && { scope }),
       ...(recordLimit && { visitorId: visitorIdOf(recordLimit) }),
       ...(sso && { sso }),
+      ...(method === "api-token" && apiTokenId !== undefined && { tokenId: apiTokenId }),
     };
     // A token may be older than the list of allowed groups.
     const isAdmitted = () => this.oidc === null || admitsGroups(this.oidc.settings.claims, sso?.groups ?? []);

@@ -16,7 +16,9 @@ export function alterApiToken(
 ): ReplyOf<"alterApiToken"> {
   if (draft.image.apiTokens.has(id) === (token !== null)) return errorFields(null);
   // The controller has no wall clock, so the time of a new token determines which ones have expired.
-  if (token) removeApiTokens(draft, ({ owner, expiresMs }) => owner === token.owner && expiresMs <= token.createdMs);
+  // They stay while there is room, because removing one stops its SQL queries, as a revocation does.
+  if (token && countOf(draft.image, token.owner) >= TOKENS_PER_USER_MAX)
+    removeApiTokens(draft, ({ owner, expiresMs }) => owner === token.owner && expiresMs <= token.createdMs);
   const rejection = token && rejectionOf(draft.image, token);
   if (rejection === null) draft.add([apiTokenRecord({ id, token })]);
   return errorFields(rejection);
@@ -27,12 +29,15 @@ export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => bo
   draft.add(removed.map(({ id }) => apiTokenRecord({ id, token: null })));
 }
 
+const countOf = (image: MetadataImage, owner: string) =>
+  [...image.apiTokens.values()].filter((token) => token.owner === owner).length;
+
 function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Rejection | null {
   if (userNames(owner, sso).some((name) => isBlocked(userStateOf(image, name))))
     return reject("INVALID_REQUEST", `${owner} is disabled or deleted, so it cannot have API tokens.`);
   if (sso === undefined && !hasScramCredential(image, owner))
     return reject("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
-  const count = [...image.apiTokens.values()].filter((token) => token.owner === owner).length;
+  const count = countOf(image, owner);
   if (count < TOKENS_PER_USER_MAX) return null;
   return reject("INVALID_REQUEST", `${owner} has ${count} API tokens, which is the limit; revoke one first.`);
 }

@@ -246,7 +246,10 @@ export class QueryRunner {
     try {
       const permissions = await Promise.race([this.#host.permissionsOf(principal), giveUp()]);
       if (permissions === null) {
-        const reason = "is disabled, no longer exists or, with attach --secure, must sign in again";
+        const reason =
+          principal.tokenId === undefined
+            ? "is disabled, no longer exists or, with attach --secure, must sign in again"
+            : `is disabled, or its token ${principal.tokenId} was revoked; run vitrine users transfer`;
         return { message: `the query's creator, ${principalText(principal)}, ${reason}`, isDenied: true };
       }
       const missing = missingAccess({ principal, permissions }, needed);

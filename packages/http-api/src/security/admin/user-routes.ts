@@ -148,7 +148,7 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
       const user = await readUser(admin, name);
       if (user === undefined) {
         // Nothing is stored about an SSO user whose permissions come from its groups.
-        if (store === undefined || authenticator?.mayExist(name) !== true) rejectUnknown(name);
+        if (store === undefined || authenticator?.mayExist({ name }) !== true) rejectUnknown(name);
         checkName(name, false);
       }
       checkCaller(principal, name, "delete");
