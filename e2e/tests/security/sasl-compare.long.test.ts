@@ -304,13 +304,17 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
         { what: () => `the certificate of ${commonName}; ${log}`, everyMs: 100 },
       );
     await renew("dynamic", 30);
-    const configs = [
-      { name: "listener.name.mutual.ssl.keystore.location", configOperation: 0, value: file("renewed.pem") },
-    ];
-    const request = protocol.newIncrementalAlterConfigsRequest({
-      resources: [{ resourceType: 4, resourceName: "1", configs }],
-    });
-    await new SaslPeer(ports.plaintext).request(ApiKey.IncrementalAlterConfigs, 1, request);
+    const setStore = async (name: string, resourceName = "1") => {
+      const configs = [{ name: "listener.name.mutual.ssl.keystore.location", configOperation: 0, value: file(name) }];
+      const request = protocol.newIncrementalAlterConfigsRequest({
+        resources: [{ resourceType: 4, resourceName, configs }],
+      });
+      return new SaslPeer(ports.plaintext).request(ApiKey.IncrementalAlterConfigs, 1, request);
+    };
+    // INVALID_REQUEST
+    expect(await setStore("missing.pem")).toMatchObject({ responses: [{ errorCode: 42 }] });
+    expect(await setStore("renewed.pem", "2")).toMatchObject({ responses: [{ errorCode: 42 }] });
+    expect(await setStore("renewed.pem")).toMatchObject({ responses: [{ errorCode: 0 }] });
     await presented("dynamic");
     await renew("rewritten", 60);
     const seconds = (await presented("rewritten")).validToDate.getTime() / 1_000;

@@ -21,6 +21,8 @@ export interface BrokerOptions {
   readonly scramKeys?: ScramKeys;
   /** Compiles the RE2 regular expressions of subscriptions. Without it they are rejected. */
   readonly compileTopicRegex?: CompileTopicRegex;
+  /** Why this broker could not use the TLS stores in these dynamic settings; null if it could. */
+  readonly tlsStoreError?: (dynamic: ReadonlyMap<string, string>) => string | null;
   /**
    * How many partitions apply a metadata change in one turn. The simulator uses a small value to expose intermediate
    * states.

@@ -133,6 +133,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     quotas,
     telemetry,
     compileRegex,
+    tlsStoreError: options.tlsStoreError,
     image,
   };
   return {

@@ -15,6 +15,7 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { controllerErrorResponse } from "./controller-errors.ts";
 import { recordReport, reportedActor, reportError } from "./reported-actions.ts";
+import { storeChangeError } from "./store-changes.ts";
 
 /** For requests without a `timeoutMs` field. */
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -63,6 +64,8 @@ const sendToController: Handler = (parts, request, from, reply) => {
     const response = isClientKey ? controllerErrorResponse(apiKey, body, error, message) : notControllerReply(apiKey);
     reply(response === null ? "close" : (response as object));
   };
+  const storeError = from.listener === "client" ? storeChangeError(parts, request) : null;
+  if (storeError !== null) return reject("INVALID_REQUEST", storeError);
   const notController = () => reject("NOT_CONTROLLER", "no active controller is reachable; nothing was changed");
   const timeoutMs = (body as { timeoutMs?: number }).timeoutMs ?? DEFAULT_TIMEOUT_MS;
   const deadlineMs = parts.runtime.nowMs + timeoutMs;

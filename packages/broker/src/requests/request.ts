@@ -70,6 +70,7 @@ export interface BrokerParts {
   readonly telemetry: ClientTelemetry;
   /** null: this node has no RE2 engine and rejects regular expressions. */
   readonly compileRegex: CompileTopicRegex | null;
+  readonly tlsStoreError: ((dynamic: ReadonlyMap<string, string>) => string | null) | undefined;
   image(): MetadataImage;
 }
 

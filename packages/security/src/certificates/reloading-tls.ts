@@ -81,6 +81,12 @@ export class ReloadingTls implements TlsSource {
     this.#reload();
   }
 
+  /** Throws what would make `reconfigure` keep the current certificates. */
+  check(settings: TlsSettings): void {
+    const loaded = loadTls(settings, readFiles(settings));
+    if (!this.#isInUse(loaded)) this.#checkReplacement(loaded);
+  }
+
   close(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
@@ -106,17 +112,14 @@ export class ReloadingTls implements TlsSource {
   }
 
   #reload(): void {
-    const { name, logger, check } = this.#options;
+    const { name, logger } = this.#options;
     this.#isRejected = false;
     this.#outdated = null;
     try {
       const loaded = loadTls(this.#settings, readFiles(this.#settings));
-      if (JSON.stringify(loaded.options) === JSON.stringify(this.options)) return;
+      if (this.#isInUse(loaded)) return;
       this.#outdated = outdatedOf(loaded.certificate, loaded.known);
-      if (this.#outdated !== null) throw new TlsSettingError(describeOutdated(this.#outdated));
-      if (loaded.options.ca === undefined && this.options.ca !== undefined)
-        throw new TlsSettingError("the trust store cannot be removed without a restart");
-      check?.(loaded);
+      this.#checkReplacement(loaded);
       this.#loaded = loaded;
     } catch (error) {
       this.#isRejected = true;
@@ -126,6 +129,18 @@ export class ReloadingTls implements TlsSource {
     }
     logger("info", `reloaded the certificates of ${name}; valid until ${this.#expiry()}`);
     for (const listener of this.#listeners) listener();
+  }
+
+  #isInUse({ options }: LoadedTls): boolean {
+    return JSON.stringify(options) === JSON.stringify(this.options);
+  }
+
+  #checkReplacement(loaded: LoadedTls): void {
+    const outdated = outdatedOf(loaded.certificate, loaded.known);
+    if (outdated !== null) throw new TlsSettingError(describeOutdated(outdated));
+    if (loaded.options.ca === undefined && this.options.ca !== undefined)
+      throw new TlsSettingError("the trust store cannot be removed without a restart");
+    this.#options.check?.(loaded);
   }
 
   #warnOfExpiry(): void {

@@ -4,7 +4,7 @@
  */
 import { commonNameOf, type LoadedTls, ReloadingTls, subjectOf } from "@vitrine/security/certificates";
 import { TlsSettingError, type TlsSource } from "@vitrine/security/certificates";
-import { INTERNAL_SERVER_NAME, isReservedListener, type Logger, PEER_LISTENER } from "@vitrine/core";
+import { errorMessageOf, INTERNAL_SERVER_NAME, isReservedListener, type Logger, PEER_LISTENER } from "@vitrine/core";
 import type { TlsChoice } from "@vitrine/kafka-connections";
 import { LoginLimiter } from "@vitrine/security";
 import { IdentityProvider } from "./identity-provider.ts";
@@ -27,6 +27,8 @@ export interface NodeSecurity {
   readonly hasRejectedCertificate: () => boolean;
   /** Applies a broker's dynamic `listener.name.NAME.ssl.*` store settings to its client listeners. */
   readonly reconfigure: (dynamic: Properties) => void;
+  /** Why `reconfigure` could not use these settings; null if it could. */
+  readonly storeError: (dynamic: Properties) => string | null;
   readonly close: () => void;
 }
 
@@ -51,6 +53,14 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
       throw new ListenerSettingError(`listener ${name}: ${error.message}`);
     }
   };
+  const withDynamic = (dynamic: Properties) =>
+    [...sources].flatMap(([name, source]) => {
+      if (name === peerName || isReservedListener(name)) return [];
+      const initial = listenerSettings(properties, name);
+      const changed = (setting: string) =>
+        DYNAMIC_SETTING.test(setting) ? overrideOf(dynamic, name, setting) : undefined;
+      return [{ name, source, settings: (setting: string) => changed(setting) ?? initial(setting) }];
+    });
   const provider = new IdentityProvider(properties, logger);
   const peer = tlsOf(PEER_LISTENER);
   return {
@@ -67,13 +77,17 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
         if (/(?:^|\.)(?:ssl|sasl)\./.test(name) && !(name.startsWith("listener.name.") && DYNAMIC_SETTING.test(name)))
           logger("warn", `the dynamic setting ${name} has no effect; set it in the broker's file and restart`);
       }
-      for (const [name, source] of sources) {
-        if (name === peerName || isReservedListener(name)) continue;
-        const initial = listenerSettings(properties, name);
-        const changed = (setting: string) =>
-          DYNAMIC_SETTING.test(setting) ? overrideOf(dynamic, name, setting) : undefined;
-        source.reconfigure((setting) => changed(setting) ?? initial(setting));
+      for (const { source, settings } of withDynamic(dynamic)) source.reconfigure(settings);
+    },
+    storeError(dynamic) {
+      for (const { name, source, settings } of withDynamic(dynamic)) {
+        try {
+          source.check(settings);
+        } catch (error) {
+          return `listener ${name} cannot use these stores: ${errorMessageOf(error)}`;
+        }
       }
+      return null;
     },
     close() {
       provider.close();

@@ -108,6 +108,10 @@ test("dynamic settings replace a client listener's stores until they are deleted
     [`listener.name.${name}.ssl.keystore.key`, other.key],
     [`listener.name.${name}.ssl.keystore.certificate.chain`, other.certificate],
   ];
+  expect(nodeSecurity.storeError(new Map(stores("my_clients")))).toBeNull();
+  // The key alone does not match the certificate in use.
+  expect(nodeSecurity.storeError(new Map(stores("my_clients").slice(0, 1)))).toContain("listener MY_CLIENTS cannot");
+  expect(client.tls?.source.options.cert).toBe(own.certificate);
   nodeSecurity.reconfigure(new Map([...stores("my_clients"), ...stores("peer")]));
   expect([client, peer].map(({ tls }) => tls?.source.options.cert)).toEqual([other.certificate, own.certificate]);
   nodeSecurity.reconfigure(new Map());
