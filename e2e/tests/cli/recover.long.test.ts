@@ -53,8 +53,8 @@ test("an earlier release's secured cluster grows, and is rebuilt from one node (
     await admin.send("POST", "/transactions:run", pay("first"));
     await admin.send("POST", SUBJECT, { schema: '"string"' });
   }
-  // An earlier release added brokers without adding voters.
-  writeFileSync(clusterFile, JSON.stringify({ ...stored(), brokers: [1, 2, 3] }));
+  // A third broker was added, but no voter yet.
+  writeFileSync(clusterFile, JSON.stringify({ ...stored(), brokers: [1, 2, 3], grownFrom: 2 }));
   move("broker-1", dataDir, root);
   await expect(startCluster({ dataDir, env })).rejects.toThrow(/has lost its directory.*vitrine recover/);
   move("broker-1", root, dataDir);
@@ -62,15 +62,14 @@ test("an earlier release's secured cluster grows, and is rebuilt from one node (
     await using cluster = await startCluster({ dataDir, env });
     const admin = adminOf(cluster);
     await expect.poll(stored, POLL).not.toHaveProperty("raisesReplication");
-    await expect.poll(() => cluster.output, POLL).toMatch(/only one replica of 3 topics: .*solo/);
     const replicated = async () => (await admin.topics()).flatMap((one) => (one.replication === 3 ? [one.name] : []));
-    await expect.poll(replicated, POLL).toEqual(["__consumer_offsets", "__transaction_state", "_schemas"]);
+    await expect.poll(replicated, POLL).toEqual(["__consumer_offsets", "__transaction_state", "_schemas", "payments"]);
     const minIsr = async (topic: string) =>
       (await admin.json<{ data: { name: string; value: string }[] }>(`/topics/${topic}/config`)).data.find(
         ({ name }) => name === "min.insync.replicas",
       )?.value;
-    await expect.poll(() => Promise.all(["_schemas", "payments"].map(minIsr)), POLL).toEqual(["2", "1"]);
-    await admin.send("POST", "/reassignments", { topics: ["events", "payments", "orders"], replication: 3 });
+    await expect.poll(() => Promise.all(["_schemas", "payments"].map(minIsr)), POLL).toEqual(["2", "2"]);
+    await admin.send("POST", "/reassignments", { topics: ["events", "orders"], replication: 3 });
     await expect.poll(replicated, POLL).toHaveLength(6);
     await admin.untilInSync();
     await admin.send("POST", "/brokers/1/kill");

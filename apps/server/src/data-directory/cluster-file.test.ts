@@ -87,3 +87,9 @@ test("QV5 a third broker that is removed before the next start raises no replica
   const grown = withBroker(made(2), 3);
   expect([grown.raisesReplication, withoutBroker(grown, 3).raisesReplication]).toEqual([true, undefined]);
 });
+
+test("QV5 a cluster that grows in steps records its smallest size, also through its file", () => {
+  const grown = [withBroker(withBroker(made(1), 2), 3), withBroker(made(2), 3), withBroker(made(3), 4)];
+  const read = grown.map((cluster) => parseClusterFile(JSON.stringify(storedClusterFile(cluster)), "f"));
+  expect(read.map((one) => one.ok && one.value.grownFrom)).toEqual([1, 2, undefined]);
+});

@@ -24,8 +24,10 @@ export interface ClusterFile {
   readonly controllers: readonly number[];
   /** The quorum's voters. They change only offline (QV2), because a voter unknown to the others could split it. */
   readonly voters: readonly number[];
-  /** The cluster has grown, and its internal topics may still have too few replicas (QV5). */
+  /** The cluster has grown, and its topics may still have too few replicas (QV5). */
   readonly raisesReplication?: true;
+  /** Until that is done: the broker count before the cluster grew from one or two. */
+  readonly grownFrom?: number;
 }
 
 /** IDs that the user chose. They apply to a new cluster, and must match an existing one. */
@@ -90,7 +92,8 @@ export function freeBrokerId({ brokers }: ClusterFile): number {
 
 export function withBroker(known: ClusterFile, id: number): ClusterFile {
   const brokers = [...known.brokers, id].toSorted((a, b) => a - b);
-  return { ...known, brokers, ...(brokers.length === 3 && RAISES_REPLICATION) };
+  const growth = brokers.length <= 3 && { grownFrom: known.grownFrom ?? known.brokers.length };
+  return { ...known, brokers, ...growth, ...(brokers.length === 3 && RAISES_REPLICATION) };
 }
 
 export function withoutBroker({ raisesReplication, addedLive = [], ...known }: ClusterFile, id: number): ClusterFile {
@@ -166,7 +169,12 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
     return failure(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
   }
   const addedLive = idsOf(parsed, "addedLive");
-  const growth = { ...("raisesReplication" in parsed && RAISES_REPLICATION), ...(addedLive && { addedLive }) };
+  const grownFrom = "grownFrom" in parsed && typeof parsed.grownFrom === "number" && { grownFrom: parsed.grownFrom };
+  const growth = {
+    ...("raisesReplication" in parsed && RAISES_REPLICATION),
+    ...grownFrom,
+    ...(addedLive && { addedLive }),
+  };
   return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters, ...growth }, isSecured) };
 }
 
