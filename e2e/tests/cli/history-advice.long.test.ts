@@ -14,7 +14,7 @@ const ALL = [1, 2, 3, 4];
 const TOPICS = { voters: [3, 2, 1], shared: [1, 2, 4], added: [4, 2, 3], solo: [3] };
 // The space shows that printed paths are quoted.
 const dir = mkdtempSync(join(tmpdir(), "vitrine history-"));
-const cli = await commandLine(() => ({ cwd: dir, env: { VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "true" } }));
+const cli = await commandLine(() => ({ cwd: dir }));
 const subnet = `127.${randomInt(1, 255)}.${randomInt(255)}`;
 const host = (id: number) => `${subnet}.${id}`;
 const port = bundlePort();

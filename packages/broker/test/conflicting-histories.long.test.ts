@@ -13,7 +13,7 @@ const SEEDS = [1, 2, 3, 4, 5, 6];
 
 function setUp(seed: number, { voters = [1, 2, 3], added = [4] } = {}) {
   const random = seededRandom(seed);
-  const cluster = new SmallCluster({ "min.insync.replicas": "1", "vitrine.quorum.established": "true" }, { voters });
+  const cluster = new SmallCluster({ "min.insync.replicas": "1" }, { voters, isEstablished: true });
   for (const id of added) cluster.addBroker(id);
   const admin = new AdminClient(cluster);
   const disk = (id: NodeId) => cluster.nodes.get(id)!.store.disk.crash();

@@ -21,8 +21,11 @@ function withMetadata(disk: DurableState, from?: DurableState): DurableState {
   return { ...disk, logs, quorumState: from?.quorumState ?? null, snapshot: from?.snapshot ?? null };
 }
 
-function setUp(properties: Record<string, string> = {}) {
-  const cluster = new SmallCluster({ "offsets.topic.num.partitions": "1", "min.insync.replicas": "1", ...properties });
+function setUp(properties: Record<string, string> = {}, options = {}) {
+  const cluster = new SmallCluster(
+    { "offsets.topic.num.partitions": "1", "min.insync.replicas": "1", ...properties },
+    options,
+  );
   const admin = new AdminClient(cluster);
   const store = (id: NodeId) => cluster.nodes.get(id)!.store;
   const isHealthy = (id: NodeId) => cluster.broker(id).isReady && !cluster.broker(id).safeguards().isRecoveringMetadata;
@@ -155,7 +158,7 @@ test.each([
 });
 
 test("R60 two empty directories do not outvote the third in an established cluster", () => {
-  const { admin, restart, create } = setUp({ "vitrine.quorum.established": "true" });
+  const { admin, restart, create } = setUp({}, { isEstablished: true });
   create("t");
   restart((disk, at) => (at === 2 ? disk : emptyDisk(disk.directoryId)));
   expect(admin.read("t")).toEqual(["a"]);

@@ -38,6 +38,7 @@ interface Node {
 
 interface SmallClusterOptions {
   readonly ephemeral?: boolean;
+  readonly isEstablished?: boolean;
   readonly voters?: readonly NodeId[];
   readonly tailBytesMax?: number;
   readonly clockOriginMs?: number;
@@ -82,6 +83,7 @@ export class SmallCluster {
   readonly #slices: SmallClusterOptions["slices"];
   readonly #clockOriginMs: number | undefined;
   readonly #ephemeral: boolean;
+  readonly #isEstablished: boolean;
   readonly #voters: BrokerConfig["voters"];
   readonly #racks: Readonly<Record<NodeId, string>>;
 
@@ -91,6 +93,7 @@ export class SmallCluster {
       voters = [1, 2, 3],
       racks = {},
       ephemeral = false,
+      isEstablished = false,
       slices,
       scramKeys,
       compileTopicRegex,
@@ -105,6 +108,7 @@ export class SmallCluster {
     this.#voters = voters.map((nodeId) => ({ nodeId, host: "node", port: 9190 + nodeId }));
     this.#racks = racks;
     this.#ephemeral = ephemeral;
+    this.#isEstablished = isEstablished;
     this.#slices = slices;
     this.#properties = new Map(
       Object.entries({
@@ -268,6 +272,7 @@ export class SmallCluster {
         rack: this.#racks[id] ?? null,
         incarnationId: randomUuid(random),
         ephemeral: this.#ephemeral,
+        isEstablished: this.#isEstablished,
         properties: this.#properties,
       },
       clock: {

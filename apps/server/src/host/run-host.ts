@@ -199,8 +199,6 @@ function nodeEnv({ properties, logFile }: NodeConfig, defaultLogFile: string): N
     ...objectOf(Object.entries(process.env).filter(([name]) => isListenerVariable(name))),
     ...childEnv(),
     VITRINE_SET_VITRINE_LOG_FILE: logFile ?? defaultLogFile,
-    // A replaced host looks like a new one. Without this, two of them could elect an empty log over the survivor's.
-    VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: properties.get("vitrine.quorum.established") ?? "true",
     VITRINE_SET_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS: properties.get(LEADER_RETURN.name) ?? LEADER_RETURN.value,
   };
 }

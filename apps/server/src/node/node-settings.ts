@@ -23,10 +23,6 @@ export const NODE_SETTINGS: Readonly<Record<string, readonly [defaultValue: stri
   "vitrine.http.path.prefix": [null, "Path under which a reverse proxy serves the HTTP API, like --path-prefix."],
   "vitrine.log.file": [null, "File of the process log, instead of standard output."],
   "vitrine.log.level": ["info", "Log level of the process: debug, info, warn or error."],
-  "vitrine.quorum.established": [
-    "false",
-    "If true, empty controllers form a new cluster only if all of them are empty. Set it on separately run nodes.",
-  ],
   "vitrine.scrub.bytes.per.second": ["8388608", "Rate limit of the scrub, which finds corruption; 0 disables it."],
   "vitrine.shared.file.system.enable": [
     "false",

@@ -138,6 +138,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     logger: logger.write,
     scramKeys,
     compileTopicRegex,
+    tlsStoreError: nodeSecurity.storeError,
     batchChecks,
     recoverCommand: options.recoverCommand,
     onStandby: options.onStandby,
@@ -220,7 +221,19 @@ async function loadFirstAdmin(file: string) {
 
 function brokerConfig(config: NodeConfig, incarnationId: Uuid): BrokerConfig {
   const { nodeId, clusterId, roles, voters, advertised, rack, ephemeral, properties } = config;
-  return { nodeId, clusterId, roles, voters, advertised, rack, incarnationId, ephemeral, properties };
+  // A replaced disk looks like a new node, and two of them must not elect an empty log over the survivor's (R60).
+  return {
+    nodeId,
+    clusterId,
+    roles,
+    voters,
+    advertised,
+    rack,
+    incarnationId,
+    ephemeral,
+    properties,
+    isEstablished: true,
+  };
 }
 
 async function openStore(

@@ -62,7 +62,7 @@ export function checkRebuildSource({ id, dir }: NodeLocation, { roles }: NodeCon
   if (!roles.broker)
     throw new Error(
       `node ${id} stores no partitions, so a rebuild from it would give up all records; instead, start all ` +
-        "controllers with vitrine.quorum.established=true, and the empty ones copy its metadata",
+        "controllers, and the empty ones copy its metadata",
     );
   if (!roles.controller)
     throw new Error(

@@ -21,7 +21,7 @@ const LASTING = /^(?:port|allowOrigin|allowedHost|pathPrefix|rackPerBroker|resta
 const OF_LATEST_RUN = /^(?:host|insecure|advertisedHost|readyFile|attach|readOnly|commandConfig|colour)$/;
 const PATH_OPTION = /(?:File|Config|Dir)$|^tls|^init$/;
 const DEFAULTS = new Set(["port=8080", "host=127.0.0.1", "restart=never"]);
-const SECRET_OR_ONE_TIME = /password|secret|token|unclean|established/;
+const SECRET_OR_ONE_TIME = /password|secret|token|unclean/;
 
 export interface LastRun {
   readonly pid: number;

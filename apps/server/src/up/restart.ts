@@ -9,7 +9,7 @@ import { hostCommand, ownerOf, redirection, refusalOfUp } from "../data-director
 import { type RecognizedDirectory, recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { type LastHostRun, readHostRun } from "../host/last-host-run.ts";
 import { checkPorts, type ClusterPorts, portBlock } from "../layout/ports.ts";
-import { checkSetting, environmentSettings, isKnownSetting } from "../node/config.ts";
+import { checkSetting, environmentSettings } from "../node/config.ts";
 import { settingOf } from "../node/setting-variables.ts";
 import type { Outcome } from "../outcome.ts";
 import { removedNames } from "../secure/required-settings.ts";
@@ -135,8 +135,9 @@ async function recall(
   const reused = optionWords(selectOptions(kept, (name) => !Object.hasOwn(given, name)));
   for (const [name, value] of Object.entries(last.variables)) {
     if (dropped.includes(settingOf(name)) || Object.hasOwn(process.env, name)) continue;
-    // A later release may have removed the setting.
-    if (!isKnownSetting(settingOf(name))) continue;
+    // An earlier release may have stored a setting that is gone.
+    const check = checkSetting(settingOf(name), "");
+    if (check.ok && check.effect !== "applied") continue;
     if (value === null) throw new Error(`The value of ${name} is not stored. Set it again, or add --forget ${name}.`);
     if (isStoredVariable(name)) continue;
     Object.assign(process.env, { [name]: value });

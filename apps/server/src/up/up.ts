@@ -232,9 +232,6 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const states = new WeakMap<ManagedProcess, string>();
   const env = childEnv(cluster.isSecured);
   if (!options.ephemeral) env[ESTABLISHED_VARIABLE] = establishedFileOf(directory.path);
-  // A node cannot distinguish a lost directory from a new cluster.
-  const markEstablished = () => (env["VITRINE_SET_VITRINE_QUORUM_ESTABLISHED"] ??= "true");
-  if (!directory.isNew) markEstablished();
   const isRunning = () => isReady && !stop.begun;
   const publish = () => {
     if (!isRunning()) return;
@@ -318,7 +315,6 @@ async function run(plan: Run): Promise<StartFailure | null> {
       `The cluster is running without ${name}: ${message.replace(/\.$/, "")}. Fix the cause, then restart it in the ` +
         `console or with POST /${spec.kind}s/${spec.id}/restart.`,
     );
-  markEstablished();
   storeRequiredSettings(directory.path, plan.requiredSettings, (text) => progress.warn(text));
   const saveError = plan.settings?.save();
   if (saveError) return { message: saveError, hasServed, needsLogs: false };

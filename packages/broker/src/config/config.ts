@@ -38,6 +38,8 @@ export interface BrokerConfig {
   readonly rack: string | null;
   /** New at every start, so that the controller can distinguish incarnations of this node. */
   readonly incarnationId: Uuid;
+  /** R60: empty voters form a new cluster only if all voters are empty. */
+  readonly isEstablished?: boolean;
   /** Part of a test cluster, which can be reset. */
   readonly ephemeral?: boolean;
   /** Static settings by Kafka's names. Absent settings have Kafka's default. */

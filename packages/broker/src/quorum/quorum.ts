@@ -52,7 +52,7 @@ export class Quorum {
       directoryId: store.directoryId,
       clusterId: config.clusterId,
       voters: config.voters.map((voter) => voter.nodeId),
-      isEstablished: config.properties.get("vitrine.quorum.established") === "true",
+      isEstablished: config.isEstablished === true,
       timings: {
         ...DEFAULT_RAFT_TIMINGS,
         clockOriginMs: runtime.clock.originMs,
