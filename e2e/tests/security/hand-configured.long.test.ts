@@ -19,7 +19,9 @@ const SASL = {
 async function serve(command: string, port: number, env: Readonly<Record<string, string>>) {
   const { child, finished, stderr } = start([command, "--config", `${command}.json`], { env });
   const stop = () => (child.kill("SIGTERM"), finished);
-  onTestFinished(async () => void (await stop()));
+  onTestFinished(async () => {
+    await stop();
+  });
   await waitFor(async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok, { what: stderr, timeoutMs: 120_000 });
   return stop;
 }

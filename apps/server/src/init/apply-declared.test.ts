@@ -62,7 +62,7 @@ test("IN3, IN4, IN5, IN10: missing things are created and seeded once, and exist
     const declared = await declaredStateOf({ init: join(dataDir, "init.yaml"), topic, stored });
     if (!declared.ok) throw new Error(declared.message);
     const lines: string[] = [];
-    const progress = { line: (text: string) => lines.push(text.trim()), warn: expect.fail };
+    const progress = { line: (text: string) => lines.push(text.trim()), warn: (text: string) => expect.fail(text) };
     const error = await createDeclared(declared.value, { url, access: { secret: "" }, dataDir, progress });
     if (error === null) stored = declared.value!.toStore!;
     return { lines: lines.toSorted(), error };

@@ -50,7 +50,8 @@ function isOwnName(name: string): boolean {
 /** Settings of earlier releases, and of common plugins, which existing configurations contain. */
 const FOREIGN = new RegExp(
   String.raw`^(?:(?:zookeeper|confluent|config\.providers|kafka\.metrics|metrics\.jmx|password\.encoder)\.|` +
-    String.raw`(?:rsm|rlmm)\.config\.|log\.message\.(?:format\.version|downconversion\.enable|timestamp\.difference\.max\.ms)$|` +
+    String.raw`(?:rsm|rlmm)\.config\.|` +
+    String.raw`log\.message\.(?:format\.version|downconversion\.enable|timestamp\.difference\.max\.ms)$|` +
     String.raw`(?:(?:advertised\.)?(?:host\.name|port)|inter\.broker\.protocol\.version|reserved\.broker\.max\.id|` +
     String.raw`broker\.id\.generation\.enable|control\.plane\.listener\.name|offsets\.commit\.required\.acks|` +
     String.raw`leader\.imbalance\.per\.broker\.percentage|auto\.include\.jmx\.reporter|vitrine\.quorum\.established|` +

@@ -136,7 +136,7 @@ test("IN21 stored declarations repeat topics and seeds, but no access, SQL or co
 test("ST4 a directory of 0.6.0, and its backup, keep the settings of its last run", async () => {
   const variables = { [RETENTION]: "-1", VITRINE_SET_SUPER_USERS: null, VITRINE_SET_LISTENERS: "A://:1" };
   const dir = temporaryDirectory({ "last-run.json": { options: { port: "1", allowOrigin: ["http://a"] }, variables } });
-  storeRequiredSettings(dir, ["super.users"], expect.fail);
+  storeRequiredSettings(dir, ["super.users"], (text) => expect.fail(text));
   const backup = backupOf(dir);
   await start(dir);
   rmSync(join(dir, "last-run.json"));
