@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
+import { ownValue } from "@vitrine/core";
 import { variableOf } from "../node/setting-variables.ts";
 
 export interface MountedFileSystem {
@@ -20,7 +21,7 @@ const MOUNT_TIMEOUT_MS = 1_000;
 
 export const SHARED_FILE_SYSTEM = "vitrine.shared.file.system.enable";
 
-export const allowsSharedFileSystem = (): boolean => process.env[variableOf(SHARED_FILE_SYSTEM)] === "true";
+export const allowsSharedFileSystem = (): boolean => ownValue(process.env, variableOf(SHARED_FILE_SYSTEM)) === "true";
 
 /** The reason to reject the start, or null if the file system is safe, unknown or allowed. */
 export function checkFileSystem(dir: string, isAllowed = false): string | null {

@@ -37,7 +37,7 @@ function backupOf(dir: string): string {
   return copy;
 }
 
-test("ST1 through any starts and backups, each setting has the value that was last named", async () => {
+test("LR7 through any starts and backups, each setting has the value that was last named", async () => {
   const names = [RETENTION, "VITRINE_SET_NUM_PARTITIONS", "path-prefix", "rack-per-broker"];
   const step = fc.record({
     named: fc.dictionary(fc.constantFrom(...names), fc.integer({ min: 1, max: 99 }).map(String)),
@@ -62,7 +62,7 @@ test("ST1 through any starts and backups, each setting has the value that was la
   await fc.assert(property, { numRuns: 12 });
 });
 
-test("ST2 addresses, secrets and options of one run are not stored", async () => {
+test("LR8 addresses, secrets and options of one run are not stored", async () => {
   const dir = temporaryDirectory();
   const env = {
     VITRINE_SET_ADVERTISED_LISTENERS: "PLAINTEXT://a:1",
@@ -74,7 +74,7 @@ test("ST2 addresses, secrets and options of one run are not stored", async () =>
   expect(readdirSync(dir)).toEqual([]);
 });
 
-test("ST1 a setting in another unit, or an edit of the node's file, replaces a stored variable", async () => {
+test("LR7 a setting in another unit, or an edit of the node's file, replaces a stored variable", async () => {
   const dir = temporaryDirectory();
   const hours = { VITRINE_SET_LOG_RETENTION_HOURS: "-1" };
   const fileWith = (value: string) => new Map([["log.retention.ms", value]]);
@@ -84,7 +84,7 @@ test("ST1 a setting in another unit, or an edit of the node's file, replaces a s
   expect((await start(dir, {}, {}, fileWith("2"))).variables).toEqual({});
 });
 
-test("ST3 a file is read again, and its last content serves a backup or replaces a lost file", async () => {
+test("LR9 a file is read again, and its last content serves a backup or replaces a lost file", async () => {
   const [dir, project] = [temporaryDirectory(), temporaryDirectory({ sql: "a=1", connect: "b=1" })];
   const contents = async (where: string) => {
     const { raw } = await start(where);
@@ -133,7 +133,7 @@ test("IN21 stored declarations repeat topics and seeds, but no access, SQL or co
   expect((await start(dir, { forget: ["topic"] })).declared).toBeNull();
 });
 
-test("ST4 a directory of 0.6.0, and its backup, keep the settings of its last run", async () => {
+test("LR10 a directory of 0.6.0, and its backup, keep the settings of its last run", async () => {
   const variables = { [RETENTION]: "-1", VITRINE_SET_SUPER_USERS: null, VITRINE_SET_LISTENERS: "A://:1" };
   const dir = temporaryDirectory({ "last-run.json": { options: { port: "1", allowOrigin: ["http://a"] }, variables } });
   storeRequiredSettings(dir, ["super.users"], (text) => expect.fail(text));
@@ -151,12 +151,12 @@ test("ST4 a directory of 0.6.0, and its backup, keep the settings of its last ru
   }
 });
 
-test.each(["", "null", "{}"])("ST4 the damaged file %j fails the start", async (text) => {
+test.each(["", "null", "{}"])("LR10 the damaged file %j fails the start", async (text) => {
   const recalled = await recallSettings(temporaryDirectory({ "start-settings.json": text }), {}, {});
   expect(recalled).toMatchObject({ message: expect.stringContaining("Copy it from a backup") });
 });
 
-test("ST4 settings that cannot be stored fail the start", async () => {
+test("LR10 settings that cannot be stored fail the start", async () => {
   const dir = temporaryDirectory();
   const { save } = valueOf(await recallSettings(dir, {}, { [RETENTION]: "-1" }));
   mkdirSync(join(dir, "start-settings.json"));
