@@ -1,9 +1,9 @@
 /**
  * Handles a streamed body (NDJSON, lines, json-seq, CSV). Records are produced as they arrive, in batches that grow
  * while earlier ones are in flight. Receipts are returned in order, one per line, or summarized if the client does not
- * read them. Any record that is not stored fails the request. Record size, bytes in flight and idle time are limited; total
- * size is not. If the body is truncated, the complete records are produced and the error is reported. SPEC.md has the
- * rules for the status.
+ * read them. Any record that is not stored fails the request. Record size, bytes in flight and idle time are limited;
+ * total size is not. If the body is truncated, the complete records are produced and the error is reported. SPEC.md has
+ * the rules for the status.
  */
 import type { IncomingMessage } from "node:http";
 import { countRejection, discardRest } from "@vitrine/http-server";

@@ -1,4 +1,4 @@
-/** Rejects unknown query parameters on Vitrine's own routes. ksqlDB's routes accept them, because its clients send some. */
+/** Rejects unknown query parameters on Vitrine's own routes. ksqlDB's routes accept them, as its clients expect. */
 import { closest } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { badRequest } from "./errors.ts";
