@@ -57,7 +57,7 @@ test("QD2 a dead letter without a copy is redriven although an open transaction 
   const source = Object.entries({ group: "unstable", topic: "unstable", partition: "0", offset: "1" });
   const headers = source.map(([name, value]) => [`__dlq.errors.${name}`, value]);
   await callJson(cluster, "POST", "/topics/unstable.dead/records", { tombstone: true, headers });
-  expect((await queue.call("POST", "/redrive")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
+  expect((await queue.call("POST", "/redrive?mode=copy")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
   expect(await producer.end(false)).toBe("NONE");
   expect(await queue.take(2)).toMatchObject([{ value: "job" }, { value: "job" }]);
 });
@@ -80,6 +80,6 @@ test("QD4 a job from a fast clock is redriven from a dead letter without a copy"
   await callJson(cluster, "POST", "/topics/ahead/records", { value, timestamp: Date.now() + 1_800_000 });
   await queue.settle((await queue.take(1))[0]!, "reject");
   await queue.expectState({ dead: 1 });
-  expect((await queue.call("POST", "/redrive")).body).toMatchObject({ redriven: 1 });
+  expect((await queue.call("POST", "/redrive?mode=copy")).body).toMatchObject({ redriven: 1 });
   expect(await queue.take(1)).toMatchObject([{ value }]);
 });

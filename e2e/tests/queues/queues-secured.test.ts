@@ -55,7 +55,7 @@ test("QU3 a worker needs only READ on the group and the topic, and can do nothin
   // BA15: the owner has no ACL for mail.redrive or mail.redrive.lock.
   await asOwner.expectState({ dead: 1 });
   for (const denied of [asWorker, asViewer]) expect((await denied.call("DELETE", "/dead/0/0")).status).toBe(403);
-  expect((await asOwner.call("POST", "/redrive?mode=in_place")).body).toMatchObject({ redriven: 1, remaining: 0 });
+  expect((await asOwner.call("POST", "/redrive")).body).toMatchObject({ redriven: 1, remaining: 0 });
   expect((await asOwner.call("PATCH", "", { dead_letter_topic: "another" })).status).toBe(403);
   expect((await asOwner.call("DELETE")).status).toBe(204);
 });

@@ -109,7 +109,7 @@ export class Queues {
   /** Fails with 501 unless every broker can change single jobs (QD9). */
   async jobControl(): Promise<JobControl> {
     if ((await this.#choice.get()).backend instanceof NativeBackend) return JobControl.open(this.#admin.engine);
-    const hint = "POST /queues/QUEUE/redrive without a mode copies the dead jobs back to their topic";
+    const hint = "POST /queues/QUEUE/redrive?mode=copy appends the dead jobs to their topic, for all of its readers";
     return throwProblem(unsupported("Apache Kafka cannot change the state of single jobs", hint));
   }
 

@@ -89,7 +89,8 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
         { value: "v1", delivery_count: 2, reason: expect.stringContaining("timeout") },
       ],
     });
-    expect((await queue.call("POST", "/redrive")).body).toMatchObject({ redriven: 2, remaining: 0 });
+    const redrive = brokers === "vitrine" ? "/redrive" : "/redrive?mode=copy";
+    expect((await queue.call("POST", redrive)).body).toMatchObject({ redriven: 2, remaining: 0 });
     expect(values(await queue.take(2))).toEqual(["v0", "v1"]);
     await queue.expectState({ dead: 0 });
     if (brokers === "vitrine") await expectAudited("redrive-queue", "failing");

@@ -31,7 +31,7 @@ export function kafkaLimits(served: () => Served, bootstrapServers: () => string
       ["PATCH", "limited", { backoff_max_ms: 5 }, "cannot delay"],
       ["PUT", "never", { backoff_ms: 5 }, "cannot delay"],
       ["POST", `limited/jobs/${job!.receipt}/release`, { delay_ms: 5 }, "cannot delay"],
-      ["POST", "limited/redrive?mode=in_place", undefined, "single jobs"],
+      ["POST", "limited/redrive", undefined, "single jobs"],
       ["POST", "limited/dead/0/0/retry", undefined, "single jobs"],
       ["DELETE", "limited/dead/0/0", undefined, "single jobs"],
       ["POST", "limited/delayed/limited/0/0/run", undefined, "single jobs"],

@@ -22,8 +22,12 @@ export function redriveContract(served: () => Served): void {
   test("QD2 QD3 a redrive stops at max, and concurrent ones copy each job once", async () => {
     const queue = await filledQueue("contended", 12);
     const written = values(await rejectAll(queue, 12));
-    expect((await queue.call("POST", "/redrive?max=5")).body).toEqual({ redriven: 5, remaining: 7, skipped: [] });
-    const replies = await Promise.all([1, 2, 3].map(() => queue.call<RedriveReply>("POST", "/redrive")));
+    expect((await queue.call("POST", "/redrive?max=5&mode=copy")).body).toEqual({
+      redriven: 5,
+      remaining: 7,
+      skipped: [],
+    });
+    const replies = await Promise.all([1, 2, 3].map(() => queue.call<RedriveReply>("POST", "/redrive?mode=copy")));
     const completed = replies.filter(({ status }) => status !== 409);
     expect(completed.reduce((sum, { body }) => sum + body.redriven, 0)).toBe(7);
     expect((await valuesOf(served(), "contended")).toSorted()).toEqual([...written, ...written].toSorted());
@@ -47,7 +51,7 @@ export function redriveContract(served: () => Served): void {
     const contents = (jobs: readonly Job[]) =>
       new Set(jobs.map((job) => ({ ...job, receipt: "", offset: 0, timestamp: 0 })));
     const rejected = await rejectAll(queue, 4);
-    expect((await queue.call("POST", "/redrive")).body).toEqual({ redriven: 4, remaining: 0, skipped: [] });
+    expect((await queue.call("POST", "/redrive?mode=copy")).body).toEqual({ redriven: 4, remaining: 0, skipped: [] });
     expect(contents(await queue.take(4))).toEqual(contents(rejected));
   });
 
@@ -58,7 +62,7 @@ export function redriveContract(served: () => Served): void {
     const charge = await queueOf("ordered-charge").create({ topic: "ordered" });
     await charge.acceptAll(await charge.take(2));
     await rejectAll(mail, 2);
-    expect((await mail.call("POST", "/redrive")).body).toMatchObject({ redriven: 2 });
+    expect((await mail.call("POST", "/redrive?mode=copy")).body).toMatchObject({ redriven: 2 });
     await produce(served(), "ordered", "later");
     expect((await charge.take(1))[0]!.offset).toBe(4);
     expect((await mail.take(3)).map(({ offset }) => offset)).toEqual([2, 3, 4]);
@@ -82,7 +86,7 @@ export function redriveContract(served: () => Served): void {
     ]);
     await queue.expectState({ dead: 4 });
     const reasons = ["not a topic of queue", "no partition 7", "no longer readable"];
-    expect((await queue.call("POST", "/redrive")).body).toEqual({
+    expect((await queue.call("POST", "/redrive?mode=copy")).body).toEqual({
       redriven: 1,
       remaining: 0,
       skipped: reasons.map((text, at) => ({ partition: 0, offset: 3 + at, reason: expect.stringContaining(text) })),
@@ -97,7 +101,10 @@ export function redriveContract(served: () => Served): void {
     const member = await callJson(served(), "POST", "/groups/blocked.redrive/members", { topics: ["blocked.dead"] });
     expect(member.status).toBe(201);
     await eventuallyMatches(() => served().json("/groups/blocked.redrive"), { state: "Stable" });
-    expect(await queue.call("POST", "/redrive")).toMatchObject({ status: 409, body: { side_effects: "none" } });
+    expect(await queue.call("POST", "/redrive?mode=copy")).toMatchObject({
+      status: 409,
+      body: { side_effects: "none" },
+    });
     expect(await valuesOf(served(), "blocked")).toEqual(["v0"]);
   });
 
@@ -109,9 +116,9 @@ export function redriveContract(served: () => Served): void {
     await deleteTopic("homeless");
     await queue.expectState({ topics: [] });
     expect(await queue.settle(held!, "accept")).toMatchObject(problem(410, "stale-receipt"));
-    await queue.call("POST", "/redrive");
+    await queue.call("POST", "/redrive?mode=copy");
     await queue.create();
-    expect((await queue.call("POST", "/redrive")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
+    expect((await queue.call("POST", "/redrive?mode=copy")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
     expect(await queue.take(1)).toMatchObject([{ value: "v0", offset: 0 }]);
   });
 }

@@ -7,7 +7,7 @@ import { produce, valuesOf } from "../../../fixtures/cluster/topics.ts";
 import { problem, queuesAt, values } from "./queues-at.ts";
 import { rejectAll } from "./redrive.ts";
 
-const redrive = async (queue: QueueClient) => (await queue.call("POST", "/redrive?mode=in_place")).body;
+const redrive = async (queue: QueueClient) => (await queue.call("POST", "/redrive")).body;
 
 export function singleJobContract(served: () => Served): void {
   const { filledQueue, deleteTopic } = queuesAt(served);
@@ -46,7 +46,8 @@ export function singleJobContract(served: () => Served): void {
     await produce(served(), "expired", "another");
     await queue.acceptAll(await queue.take(1));
     expect(await queue.call("POST", "/dead/0/0/retry")).toMatchObject(problem(409, "job-needs-copy"));
-    expect((await queue.call("POST", "/redrive")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
+    expect(await queue.call("POST", "/redrive")).toMatchObject(problem(409, "job-needs-copy"));
+    expect((await queue.call("POST", "/redrive?mode=copy")).body).toEqual({ redriven: 1, remaining: 0, skipped: [] });
     expect(values(await queue.take(1))).toEqual(["v0"]);
   });
 

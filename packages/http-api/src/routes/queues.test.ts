@@ -153,9 +153,13 @@ test("a dead job returns at its own offset or as a copy, or is discarded", async
   await call("POST", `${urlOf(2)}/retry?mode=copy`);
   expect(await next()).toEqual([[5, "jobs-0@2"]]);
   expect(await status("DELETE", urlOf(4))).toBe(204);
-  expect(await call("POST", "/queues/mail/redrive?max=1")).toEqual({ redriven: 1, remaining: 1, skipped: [] });
+  expect(await call("POST", "/queues/mail/redrive?max=1&mode=copy")).toEqual({
+    redriven: 1,
+    remaining: 1,
+    skipped: [],
+  });
   expect(await next()).toEqual([[6, "jobs-0@0"]]);
-  expect(await call("POST", "/queues/mail/redrive?mode=in_place")).toEqual({ redriven: 1, remaining: 0, skipped: [] });
+  expect(await call("POST", "/queues/mail/redrive")).toEqual({ redriven: 1, remaining: 0, skipped: [] });
   expect(await next()).toEqual([[1, "jobs-0@1"]]);
   expect(await get("/queues/mail/dead")).toEqual({ jobs: [] });
   expect(await get("/actions?action=redrive-queue")).toMatchObject({

@@ -46,8 +46,7 @@ export const QueueParams = Type.Object({
   }),
 });
 
-const REDRIVE_PERMISSIONS =
-  "Needs READ on the dead-letter topic, and READ (in_place) or WRITE (copy) on the queue's topics.";
+const REDRIVE_PERMISSIONS = "Needs READ on the dead-letter topic, and READ on the queue's topics, or WRITE for copies.";
 const LISTED_DEFAULT = 100;
 const REDRIVEN_DEFAULT = 1_000;
 const Listed = Type.Integer({
@@ -64,14 +63,13 @@ const OpenJobsQuery = querySchema({
   max: Listed,
 });
 const DeadQuery = querySchema({ max: Listed, value_format: ReadQuery.properties.value_format });
-const Mode = (byDefault: string) =>
-  Type.String({
-    enum: ["in_place", "copy"],
-    description: `in_place delivers the original record again, and copy appends a new one; default ${byDefault}`,
-  });
+const Mode = Type.String({
+  enum: ["in_place", "copy"],
+  description: "by default the original record is delivered again; copy appends a new one, which other readers get too",
+});
 const JobParams = Type.Object({ ...QueueParams.properties, partition: PartitionSchema, offset: OffsetSchema });
 const RedriveQuery = querySchema({
-  mode: Mode("copy"),
+  mode: Mode,
   max: Type.Integer({
     minimum: 1,
     maximum: 10_000,
@@ -223,7 +221,7 @@ function deadLetterRoutes(routes: RouteList): void {
     querystring: RedriveQuery,
     response: replies({ 200: RedriveReply }, [404, 409, 422, 501, 503]),
     async handler({ params: { queue }, query, identity, engine, services }): Promise<RedriveReply> {
-      const inPlace = query.mode === "in_place" ? await services.queues.jobControl() : null;
+      const inPlace = query.mode === "copy" ? null : await services.queues.jobControl();
       const target = await services.queues.deadLetterTarget(queue);
       if (target === null) return { redriven: 0, skipped: [], remaining: 0 };
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
@@ -247,7 +245,7 @@ function singleJobRoutes(routes: RouteList): void {
     summary: "Return one dead job to the queue, by its position in the dead-letter topic",
     description: REDRIVE_PERMISSIONS,
     params: JobParams,
-    querystring: querySchema({ mode: Mode("in_place") }),
+    querystring: querySchema({ mode: Mode }),
     response,
     async handler({ params, query, identity, engine, services: { queues } }, reply) {
       const control = await queues.jobControl();

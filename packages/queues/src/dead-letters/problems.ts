@@ -24,12 +24,19 @@ export function unknownDeadJob(queue: string, { partition, offset }: { partition
 }
 
 export function needsCopy({ topic, partition, offset }: JobSource): Problem {
+  return {
+    ...needCopies(1),
+    detail: `the queue can no longer read the job at offset ${offset} of ${topic}-${partition}`,
+  };
+}
+
+export function needCopies(count: number): Problem {
   return httpProblem({
     status: 409,
     slug: "job-needs-copy",
     title: "Job needs a copy",
-    detail: `the queue can no longer read the job at offset ${offset} of ${topic}-${partition}`,
-    hint: "add ?mode=copy to append the dead letter's copy to the topic",
+    detail: `the topic no longer has the original record of ${count} dead ${count === 1 ? "job" : "jobs"}`,
+    hint: "add ?mode=copy to append the dead letter's copy to the topic, whose other readers then receive it too",
   });
 }
 

@@ -11,6 +11,7 @@ import { countRanges } from "./count.ts";
 import { advance, isHandled } from "./handled.ts";
 import type { DeadLetter } from "./headers.ts";
 import { withRedriveLock } from "./lock.ts";
+import { needCopies } from "./problems.ts";
 import { existingTopic, metadataOf, type PendingRange, pendingRanges, storeProgress } from "./progress.ts";
 import { readDeadLetters, RETRY_MS } from "./read.ts";
 import { prepareJobs, type Returning, returnJobs } from "./return-jobs.ts";
@@ -68,6 +69,8 @@ class Redrive {
       }
       if (range.from < range.to) left.push(range);
     }
+    // Otherwise a caller that repeats the request while jobs remain would never end.
+    if (this.#needsCopy > 0 && this.#redriven + this.#skipped.length === 0) throwProblem(needCopies(this.#needsCopy));
     const remaining = await this.#step(countRanges(engine, target.queue, this.#topic, left));
     const reply = { redriven: this.#redriven, remaining, skipped: this.#skipped };
     return this.#needsCopy > 0 ? { ...reply, needs_copy: this.#needsCopy } : reply;

@@ -189,7 +189,7 @@ test("each action sends its own request", async () => {
   expect(page.writes).toEqual([
     ["PATCH /queues/mail", { paused: true }],
     ["PATCH /queues/mail", { backoff_max_ms: 300_000 }],
-    ["POST /queues/mail/redrive?max=3&mode=in_place"],
+    ["POST /queues/mail/redrive?max=3"],
     ["POST /queues/mail/purge"],
     ["DELETE /queues/mail"],
   ]);

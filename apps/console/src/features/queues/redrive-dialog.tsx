@@ -26,7 +26,7 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
   const [mode, setMode] = useState(isOnKafka ? "copy" : "in_place");
   const max = parseInteger(text.trim(), { min: 1, max: REDRIVEN_MAX });
   const error = max === null ? `Enter an integer from 1 to ${REDRIVEN_MAX}.` : null;
-  const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}&mode=${mode}`;
+  const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}${mode === "copy" ? "&mode=copy" : ""}`;
   const mutation = useDialogMutation({
     refresh: QUEUES_KEY,
     request: () => http.json<RedriveReply>("POST", path),

@@ -124,8 +124,7 @@ function failedJobs(reading: Reading): Finding | null {
     title: `${subject.label} has failing jobs`,
     evidence: [`${amount(episode.failed, "job")} failed permanently`, ...deadLetters],
     nextStep: deadLetterTopic
-      ? "Read the errors of the dead letters, fix the worker, then redrive them with ?mode=in_place. " +
-        "With mode=copy, the only one on Apache Kafka, the topic's other readers see each job again."
+      ? "Read the errors of the dead letters, fix the worker, then redrive them."
       : "Fix the worker, and add the failed jobs again. Give the queue a dead-letter topic to keep such jobs.",
     dismiss: episode.dismiss,
   };
