@@ -52,7 +52,7 @@ async function post<Body>(path: string, body?: object): Promise<Body | null> {
   const result = await fetch(url, { method: "POST", ...content })
     .then(async (response) => ({ status: response.status, text: await response.text() }))
     .catch(() => null);
-  if (result?.status === 200) return JSON.parse(result.text) as Body;
+  if (result?.status === 200 || result?.text.includes('"results":[')) return JSON.parse(result.text) as Body;
   if (result !== null && result.status <= 500) throw new Error(`${url} returned ${result.status}: ${result.text}`);
   await delay(BACKOFF_MS);
   return null;

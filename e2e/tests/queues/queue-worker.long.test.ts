@@ -191,9 +191,7 @@ describe.concurrent("vitrine/queues", () => {
       avro,
       unknownSchema,
     ];
-    await openQueue(queue, { url, topic: "values" }).add(
-      values.map((value) => ({ key: "k", value, headers: { h: "1" } })),
-    );
+    await openQueue(queue, { url }).add(values.map((value) => ({ key: "k", value, headers: { h: "1" } })));
     await using worker = testWorker(queue, () => {}, { url, valueFormat: "schema", lockMs: HOUR_MS });
     await http.expectState({ accepted: 5, failed: 1 });
     await worker.until(() => worker.accepted.length >= 5);
@@ -225,12 +223,12 @@ describe.concurrent("vitrine/queues", () => {
   test("single calls report each result, and a receive can be aborted", async () => {
     const { calls } = await createQueue("calls", ["a"]);
     const { receipt } = (await calls.receive({ waitMs: 60_000 }))[0]!;
-    expect(
-      await calls.acknowledge([
+    await expect(
+      calls.acknowledge([
         { receipt, action: "extend", lockMs: HOUR_MS },
         { receipt: "x", action: "accept" },
       ]),
-    ).toMatchObject([{ ok: true, lockMs: HOUR_MS }, { ok: false }]);
+    ).rejects.toMatchObject({ problem: { results: [{ ok: true, lockMs: HOUR_MS }, { ok: false }] } });
     await expect(calls.receive({ max: 0 })).rejects.toMatchObject({ problem: { status: 422 } });
     const aborted = new AbortController();
     const waiting = calls.receive({ waitMs: 60_000, signal: aborted.signal });

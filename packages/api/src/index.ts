@@ -44,3 +44,4 @@ export { requiredKey } from "./record-filter/required-key.ts";
 export type * from "./pipeline-state.ts";
 export { isRecentTombstone, splitKeyWarning } from "./split-keys.ts";
 export { ProblemError } from "./problem-error.ts";
+export { acknowledgementProblem } from "./acknowledgement-problem.ts";

@@ -27,6 +27,11 @@ async function setUp(partitions = 1) {
     }
   }
   vi.stubGlobal("WebSocket", Watched);
+  // This engine has no share groups, so it cannot look up a queue's topic.
+  const { fetch } = globalThis;
+  vi.stubGlobal("fetch", (url: string, init?: RequestInit) =>
+    url.endsWith("/queues/t/topic") ? Promise.resolve(Response.json({ topic: "t" })) : fetch(url, init),
+  );
   onTestFinished(async () => {
     vi.unstubAllGlobals();
     await server.close();

@@ -20,7 +20,7 @@ scriptNetwork();
 
 const JOB = { topic: "t", partition: 1, offset: 2, headers: [], receipt: "r" };
 const WIRE_JOB = { ...JOB, timestamp: 3, delivery_count: 4, lock_ms: 30_000 };
-const open = () => openQueue("a/b", { url: [URL_A, URL_B], topic: "t" });
+const open = () => openQueue("a/b", { url: [URL_A, URL_B] });
 
 test.each([
   [
@@ -64,7 +64,7 @@ test("acknowledgements and their results are converted, and none need no request
     { ...release, delayMs: 5 },
     { ...extend, lockMs: 6 },
   ]);
-  await request().respond({ results: [{ ok: false }, { ok: true, lock_ms: 6 }] });
+  await request().respond({ results: [{ ok: true }, { ok: true, lock_ms: 6 }] });
   expect(request().line).toBe("POST /v1/queues/a%2Fb/acknowledge");
   expect(request().json).toEqual({
     acknowledgements: [
@@ -72,8 +72,43 @@ test("acknowledgements and their results are converted, and none need no request
       { ...extend, lock_ms: 6 },
     ],
   });
-  expect(await results).toStrictEqual([{ ok: false }, { ok: true, lockMs: 6 }]);
+  expect(await results).toStrictEqual([{ ok: true }, { ok: true, lockMs: 6 }]);
 });
+
+test("a failed acknowledgement rejects with every result, whatever the status of the response", async () => {
+  const results = [{ ok: true }, { ok: false, problem: problem(409, "job-completed") }];
+  for (const isError of [true, false]) {
+    const outcome = outcomeOf(open().acknowledge(["a", "b"].map((receipt) => ({ receipt, action: "accept" }))));
+    await (isError ? request().reject(Object.assign(problem(409), { results })) : request().respond({ results }));
+    expect(outcome.error).toMatchObject({ status: 409, side_effects: "possible", results });
+  }
+});
+
+test("add retries its lookup, shares it, and repeats it once it is old (WK14)", async () => {
+  const queue = open();
+  const lookups = () => requests.filter(({ url }) => url.endsWith("/queues/a%2Fb/topic")).length;
+  for (const value of [1, 2]) outcomeOf(queue.add({ value }));
+  await request().drop();
+  await tick(1_000);
+  await request().respond({ topic: "t" });
+  outcomeOf(queue.add({ value: 3 }));
+  expect(lookups()).toBe(2);
+  await tick(5_000);
+  outcomeOf(queue.add({ value: 4 }));
+  expect(lookups()).toBe(3);
+});
+
+test.each([true, false])(
+  "without permission on the queue, add needs a topic of its name: %s (WK14)",
+  async (exists) => {
+    const outcome = outcomeOf(open().add({ value: 1 }));
+    await request().reject(problem(403));
+    expect(request().line).toBe("GET /v1/topics/a%2Fb");
+    await (exists ? request().respond({}) : request().reject(problem(404)));
+    await tick();
+    expect([requests.length, outcome.error !== undefined]).toEqual([exists ? 3 : 2, !exists]);
+  },
+);
 
 test("only a request without a response moves the next one to the next URL (WK9)", async () => {
   const queue = new HttpQueue("q", { url: [URL_A, URL_B] });
@@ -108,7 +143,9 @@ test.each([
   [{ delay: 1.2 }, "?delay_ms=2"],
   [{ delayMs: 604_800_000 }, "?delay_ms=604800000"],
 ])("adding with %j to an earlier release posts to the topic", async (options, query) => {
-  outcomeOf(openQueue("q", { url: URL_A, topic: "t", token: "secret" }).add({ value: 1 }, options));
+  outcomeOf(openQueue("q", { url: URL_A, token: "secret" }).add({ value: 1 }, options));
+  await tick();
+  await request().respond({ topic: "t" });
   await tick();
   await request().reject(problem(404, "unknown-path"));
   expect([request().line, request().json]).toEqual([`POST /v1/topics/t/records${query}`, [{ value: 1 }]]);

@@ -1,11 +1,14 @@
 /** `vitrine/queues` and `/queues.js`: job queues for browsers and Node. */
+import { acknowledgementProblem } from "@vitrine/api";
 import { checkAbsolute } from "./base-url.ts";
 import { parseJobs, wireAcknowledgement } from "./queues/job-json.ts";
 import { HttpQueue } from "./queues/http-queue.ts";
 import { addDelayMs, checkInteger, defaultWorkerName, receiveRequest, TIMER_MS_MAX } from "./queues/options.ts";
 import type { JobHandler, Queue, QueueOptions, QueueWorker, WorkerOptions } from "./queues/queue-types.ts";
+import { topicLookup } from "./queues/queue-topic.ts";
 import { SocketQueue } from "./queues/socket-queue.ts";
 import { startWorker } from "./queues/worker.ts";
+import { ProblemError } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
 import { envelopesJson } from "./produce-json.ts";
 import { checkOptions } from "./known-options.ts";
@@ -46,7 +49,8 @@ export function worker<Value = unknown>(
 /** Single calls for a queue. It needs no closing, and does not extend locks. */
 export function openQueue<Value = unknown>(queue: string, options: QueueOptions): Queue<Value> {
   const http = new HttpQueue(queue, options);
-  checkOptions("openQueue", options, { ...CLUSTER, topic: 1 });
+  checkOptions("openQueue", options, CLUSTER);
+  const topicOf = topicLookup(http);
   const producer = new Producer({
     post: (topic, body, delayMs) => http.produce(topic, body, delayMs),
     socketOptions: () => ({
@@ -60,7 +64,8 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
     async add(jobs, addOptions) {
       http.urls.forEach(checkAbsolute);
       const envelopes = envelopesJson("add", jobs);
-      return producer.produce(options.topic ?? queue, envelopes, addDelayMs(addOptions));
+      const delayMs = addDelayMs(addOptions);
+      return producer.produce(await topicOf(), envelopes, delayMs);
     },
     async receive(wanted = {}) {
       checkOptions("receive", wanted, { ...DELIVERY, max: 1, waitMs: 1, signal: 1 });
@@ -69,7 +74,12 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
     async acknowledge(acknowledgements) {
       if (acknowledgements.length === 0) return [];
       const results = await http.acknowledge(acknowledgements.map(wireAcknowledgement));
-      return results.map(({ lock_ms: lockMs, ...result }) => (lockMs === undefined ? result : { ...result, lockMs }));
+      const converted = results.map(({ lock_ms: lockMs, ...rest }) =>
+        lockMs === undefined ? rest : { ...rest, lockMs },
+      );
+      const problem = acknowledgementProblem(converted);
+      if (problem !== null) throw new ProblemError(problem);
+      return converted;
     },
   };
 }

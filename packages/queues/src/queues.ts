@@ -92,6 +92,17 @@ export class Queues {
     return describeQueue(storeFor(this.#admin), backend, queue);
   }
 
+  /** A topic whose new records reach the queue (QU21). */
+  async topicOf(queue: string): Promise<string> {
+    await this.#choice.get();
+    const names = (await readTarget(this.#admin, queue)).topics.map(({ name }) => name);
+    if (names.length > 0) return names.includes(queue) ? queue : names[0]!;
+    // The brokers omit the topics that a caller may not describe, so this queue may read another one.
+    const { visibility } = this.#admin.engine;
+    if (visibility === undefined || (await this.#admin.findShareGroup(queue)) === null) return queue;
+    return throwProblem(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe`));
+  }
+
   async workers(queue: string): Promise<QueueWorker[]> {
     const { backend } = await this.#choice.get();
     const [{ members }, target] = await Promise.all([requireQueue(this.#admin, queue), readTarget(this.#admin, queue)]);

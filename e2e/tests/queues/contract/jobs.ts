@@ -199,6 +199,8 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     await queue.expectState({ in_flight: counted(1) });
     const acknowledgements = ["mistyped", receipt].map((text) => ({ receipt: text, action: "accept" }));
     expect((await queue.call("POST", "/acknowledge", { acknowledgements })).body).toMatchObject({
+      type: "/problems/invalid-receipt",
+      side_effects: "possible",
       results: [{ ok: false, problem: { type: "/problems/invalid-receipt" } }, { ok: true }],
     });
   });

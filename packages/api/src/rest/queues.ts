@@ -149,6 +149,10 @@ export type AcknowledgementResult = Static<typeof AcknowledgementResult>;
 export const AcknowledgeReply = Type.Object({ results: Type.Array(AcknowledgementResult) });
 export type AcknowledgeReply = Static<typeof AcknowledgeReply>;
 
+/** Response of `GET /queues/{queue}/topic`. */
+export const QueueTopic = Type.Object({ topic: Type.String() });
+export type QueueTopic = Static<typeof QueueTopic>;
+
 export const OpenJob = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,

@@ -2,10 +2,12 @@
 import {
   AcknowledgeBody,
   Acknowledgement,
+  acknowledgementProblem,
   AcknowledgementResult,
   AcknowledgeReply,
   JOB_ACTIONS,
   type Problem,
+  QueueTopic,
   QueueWorkerList,
   ReceiveFrame,
   ReceiveReply,
@@ -106,6 +108,19 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     },
   });
 
+  addRoute(routes, "GET", "/queues/:queue/topic", {
+    tags: ["queues"],
+    operationId: "queueTopic",
+    permission: onQueue("DESCRIBE"),
+    summary: "Get the topic for new jobs",
+    params: QueueParams,
+    response: replies({ 200: QueueTopic }, [404, 422, 501, 503]),
+    async handler({ params, services }, reply) {
+      const topic = await services.queues.topicOf(params.queue);
+      return reply.header("cache-control", "no-store").send({ topic });
+    },
+  });
+
   addRoute(routes, "GET", "/queues/:queue/workers", {
     tags: ["queues"],
     operationId: "listQueueWorkers",
@@ -126,9 +141,7 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
       operationId: `${action}Job`,
       permission: onQueue("READ"),
       summary: SUMMARIES[action],
-      description:
-        "Any server takes any receipt. It stays valid after its lock ends, until the job is delivered again. " +
-        "Options go in the query or a JSON body.",
+      description: "A receipt works until its job is delivered again. Options go in the query or a JSON body.",
       params: JobParams,
       querystring: schema,
       options: { config: { skipsBodyGuard: true } },
@@ -148,14 +161,16 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     tags: ["queues"],
     operationId: "acknowledgeJobs",
     permission: onQueue("READ"),
-    summary: "Accept, release, reject, extend or return many jobs; each has a result of its own",
+    summary: "Accept, release, reject, extend or return many jobs; an error has `results` too",
     params: QueueParams,
     body: bodies({ "application/json": AcknowledgeBody }),
-    response: replies({ 200: AcknowledgeReply }, [400, 413, 415, 422, 501, 503]),
+    response: replies({ 200: AcknowledgeReply }, [400, 409, 410, 413, 415, 422, 501, 503]),
     async handler({ raw, params, services }) {
       const { acknowledgements } = await readJson(raw, AcknowledgeBody, { idleMs, bytesMax: ACKNOWLEDGE_BYTES_MAX });
       checkOptions(acknowledgements);
-      return { results: await services.queues.acknowledge(params.queue, acknowledgements) };
+      const results = await services.queues.acknowledge(params.queue, acknowledgements);
+      const problem = acknowledgementProblem(results);
+      return problem === null ? { results } : throwProblem(problem);
     },
   });
 }

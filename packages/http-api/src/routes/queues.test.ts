@@ -136,6 +136,32 @@ test("each action changes the job of its receipt, as all lists and counts then r
   expect((await get<QueueList>("/queues")).data).toMatchObject([{ lag: 16 }, { lag: 0 }]);
 });
 
+test("QU21 a queue names its topic, and a bulk acknowledgement fails if any of its parts does", async () => {
+  const { get, send, receive } = await withQueue([2]);
+  expect([await get("/queues/mail/topic"), await get("/queues/new/topic")]).toEqual([
+    { topic: "jobs" },
+    { topic: "new" },
+  ]);
+  const [first, second] = (await receive("max=2")).map(({ receipt }) => receipt);
+  const acknowledge = (...pairs: [receipt: string | undefined, action: string][]) =>
+    send("POST", "/queues/mail/acknowledge", {
+      acknowledgements: pairs.map(([receipt, action]) => ({ receipt, action })),
+    });
+  expect((await acknowledge([first, "accept"])).status).toBe(200);
+  expect(await acknowledge([first, "reject"])).toMatchObject({ status: 409, json: { side_effects: "none" } });
+  expect(await acknowledge([second, "accept"], [first, "reject"])).toMatchObject({
+    status: 409,
+    json: {
+      side_effects: "possible",
+      results: [
+        { receipt: second, ok: true },
+        { receipt: first, ok: false },
+      ],
+    },
+  });
+  expect(await get("/queues/mail")).toMatchObject({ accepted: 2 });
+});
+
 test("a dead job returns at its own offset or as a copy, or is discarded", async () => {
   const { call, get, pass, receive, status } = await withQueue([5]);
   const acknowledgements = (await receive("max=5")).map(({ receipt }) => ({ receipt, action: "reject" }));

@@ -42,7 +42,7 @@ export const QueueParams = Type.Object({
     maxLength: 1_000,
     pattern: "\\S",
     errorMessage: "must not be blank",
-    description: "the queue's name, which is the id of its share group; percent-encoded if necessary",
+    description: "the queue's name, which is the id of its share group",
   }),
 });
 
@@ -65,7 +65,7 @@ const OpenJobsQuery = querySchema({
 const DeadQuery = querySchema({ max: Listed, value_format: ReadQuery.properties.value_format });
 const Mode = Type.String({
   enum: ["in_place", "copy"],
-  description: "by default the original record is delivered again; copy appends a new one, which other readers get too",
+  description: "copy appends a new record; default in_place",
 });
 const JobParams = Type.Object({ ...QueueParams.properties, partition: PartitionSchema, offset: OffsetSchema });
 const RedriveQuery = querySchema({

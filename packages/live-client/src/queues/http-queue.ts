@@ -1,5 +1,5 @@
 /** The routes of one queue, at the first URL that responds (WK9). */
-import type { Acknowledgement, AcknowledgementResult, AcknowledgeReply, ProduceReply } from "@vitrine/api";
+import type { Acknowledgement, AcknowledgementResult, AcknowledgeReply, ProduceReply, QueueTopic } from "@vitrine/api";
 import { baseUrlOf, checkAbsolute } from "../base-url.ts";
 import { HttpCalls } from "../http-calls.ts";
 import { abortWith } from "../platform.ts";
@@ -7,6 +7,7 @@ import { ProblemError } from "../problem-error.ts";
 import { TokenSource } from "../token-source.ts";
 import { type QueueCalls, type ReceiveRequest, RESPONSE_MS } from "./queue-calls.ts";
 import type { ClusterOptions } from "./queue-types.ts";
+import { isTransient } from "./retry.ts";
 
 export class HttpQueue implements QueueCalls {
   readonly queue: string;
@@ -40,6 +41,22 @@ export class HttpQueue implements QueueCalls {
     return this.#call((http) => http.produce(topic, envelopes, delayMs > 0 ? { delay_ms: delayMs } : {}));
   }
 
+  async topic(): Promise<string> {
+    return (await this.#call((http, signal) => http.json<QueueTopic>("GET", `${this.#path}/topic`, { signal }))).topic;
+  }
+
+  /** Whether the caller can see a topic with the queue's name. */
+  hasOwnTopic(): Promise<boolean> {
+    const path = `/topics/${encodeURIComponent(this.queue)}`;
+    return this.#call((http, signal) => http.text("GET", path, { signal })).then(
+      () => true,
+      (error: unknown) => {
+        if (isTransient(error)) throw error;
+        return false;
+      },
+    );
+  }
+
   receive({ wait_ms: waitMs = 0, ...request }: ReceiveRequest, cancelled?: AbortSignal): Promise<string> {
     const query = { ...request, wait: `${waitMs}ms` };
     return this.#call(
@@ -52,7 +69,12 @@ export class HttpQueue implements QueueCalls {
   async acknowledge(acknowledgements: Acknowledgement[]): Promise<AcknowledgementResult[]> {
     const { results } = await this.#call((http, signal) =>
       http.json<AcknowledgeReply>("POST", `${this.#path}/acknowledge`, { json: { acknowledgements }, signal }),
-    );
+    ).catch((error: unknown) => {
+      // As over the WebSocket, each failure is in its result.
+      if (error instanceof ProblemError && "results" in error.problem)
+        return error.problem as unknown as AcknowledgeReply;
+      throw error;
+    });
     return results;
   }
 

@@ -65,10 +65,7 @@ export interface QueueWorker {
   stop(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
 
-export interface QueueOptions extends ClusterOptions {
-  /** The topic that `add` writes to. Defaults to the queue's name. */
-  readonly topic?: string;
-}
+export type QueueOptions = ClusterOptions;
 
 export interface ReceiveOptions extends DeliveryOptions {
   /** The maximum number of jobs, up to 1,000. Default 1. */
@@ -96,10 +93,10 @@ export interface AcknowledgementResult {
 
 /** A failed request rejects with an error that has a `problem`. */
 export interface Queue<Value = unknown> {
-  /** Produces one record for each job. Resolves when all in-sync replicas have stored them. */
+  /** Writes the jobs to the queue's topic. Resolves when all in-sync replicas have stored them. */
   add(jobs: NewJob<Value> | readonly NewJob<Value>[], options?: AddOptions): Promise<readonly ProducedRange[]>;
   receive(options?: ReceiveOptions): Promise<readonly Job<Value>[]>;
-  /** Takes up to 1,000 acknowledgements. Each succeeds or fails separately, so check `ok` in its result. */
+  /** Takes up to 1,000 acknowledgements. If any fails, it rejects, and `problem.results` has each one's result. */
   acknowledge(acknowledgements: readonly Acknowledgement[]): Promise<readonly AcknowledgementResult[]>;
 }
 
