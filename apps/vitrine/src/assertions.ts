@@ -75,6 +75,8 @@ export interface Assertions {
   untilGroupReady(group: string, options?: GroupWaitOptions): Promise<void>;
   /** Waits until the group has committed all records of its topics. */
   untilCaughtUp(group: string, options?: GroupWaitOptions): Promise<void>;
+  /** Waits until each job of the queue is accepted or has failed, including delayed jobs and retries. */
+  untilQueueDone(queue: string, options?: WaitOptions): Promise<void>;
 }
 
 interface WireCompaction extends Pick<CompactionResult, "complete" | "notes"> {
@@ -152,6 +154,7 @@ export function assertions(send: Send): Assertions {
     },
     untilGroupReady: (group, options) => until("ready", group, options),
     untilCaughtUp: (group, options) => until("caught-up", group, options),
+    untilQueueDone: (queue, options) => until("caught-up", queue, options),
   };
 }
 

@@ -134,3 +134,10 @@ test("a page token's request has the HTTP API's names, also in each of several g
     },
   ]);
 });
+
+test("a wait for a queue reports its open jobs", async () => {
+  await send("setup", "PUT", "/v1/queues/mail", {});
+  await cluster.untilQueueDone("mail");
+  await cluster.produce("mail", { value: "a" });
+  await expect(cluster.untilQueueDone("mail", { timeoutMs: 0 })).rejects.toThrow("queue mail has unfinished jobs");
+});

@@ -61,4 +61,5 @@ export { waitAtMost } from "./wait-at-most.ts";
 export { AcknowledgedEnds } from "./waits/acknowledged-ends.ts";
 export { whyNoMember } from "./waits/group-topics.ts";
 export { GroupWait } from "./waits/group-wait.ts";
+export { whyNotDone } from "./waits/queue-wait.ts";
 export { KnownRuns } from "./waits/known-runs.ts";

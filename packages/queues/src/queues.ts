@@ -7,6 +7,7 @@ import type {
   OpenJob,
   PurgeReply,
   QueueDetail,
+  QueuePartition,
   QueueSummary,
   QueueWorker,
 } from "@vitrine/api";
@@ -90,6 +91,10 @@ export class Queues {
   async describe(queue: string): Promise<QueueDetail> {
     const { backend, storeFor } = await this.#choice.get();
     return describeQueue(storeFor(this.#admin), backend, queue);
+  }
+
+  async partitions(queue: string): Promise<readonly QueuePartition[]> {
+    return (await this.#choice.get()).backend.partitions(await this.#existing(queue));
   }
 
   /** A topic whose new records reach the queue (QU21). */

@@ -182,6 +182,16 @@ def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vi
     assert [str(one.message) for one in recwarn if "may subscribe by pattern" not in str(one.message)] == []
 
 
+def test_a_queue_is_done_when_its_job_is_accepted(vitrine):
+    vitrine.request("PUT", "/queues/mail", {})
+    vitrine.produce("mail", {"value": "hello"})
+    [job] = vitrine.request("POST", "/queues/mail/receive?wait=30s")["jobs"]
+    with pytest.raises(VitrineError, match="1 in flight"):
+        vitrine.until_queue_done("mail", timeout=0)
+    vitrine.request("POST", f"/queues/mail/jobs/{job['receipt']}/accept")
+    vitrine.until_queue_done("mail")
+
+
 class SlowService:
     """Keeps polling, but finishes and commits a record only when the test lets it."""
 

@@ -219,6 +219,11 @@ class Cluster:
         __tracebackhide__ = True
         self._wait_for_group("caught-up", group, topics, timeout)
 
+    def until_queue_done(self, queue: str, *, timeout: float = 30) -> None:
+        """Waits until each job of the queue is accepted or has failed, including delayed jobs and retries."""
+        __tracebackhide__ = True
+        self._wait_for_group("caught-up", queue, (), timeout)
+
     def report(self, *, keep: bool = False) -> str:
         """Problems, client errors and the log's end. After `keep`, `clear()`, `reset()` and `stop()` delete nothing."""
         return self._process.report(self._emptied_ms, keep)

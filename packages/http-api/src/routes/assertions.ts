@@ -1,7 +1,7 @@
 /** Waits for tests: for a topic's records, and until a group is ready or has caught up. A timeout is a 409. */
 import { parseRecordFilter, ReadRecord } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { expectedProblem, GroupWait, rejectRequest, whyNoMember } from "@vitrine/operations";
+import { expectedProblem, GroupWait, rejectRequest, whyNoMember, whyNotDone } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onGroup, onTopic } from "../access/permissions.ts";
@@ -74,7 +74,7 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
 
   for (const [path, operationId, summary, whyNot] of [
     ["ready", "groupReady", "Wait until a group will receive each record written from now on", "whyNotReady"],
-    ["caught-up", "groupCaughtUp", "Wait until a group has committed all records of its topics", "whyNotCaughtUp"],
+    ["caught-up", "groupCaughtUp", "Wait until a group or queue has finished all its records", "whyNotCaughtUp"],
   ] as const)
     addRoute(routes, "GET", `/groups/:group/${path}`, {
       tags: ["groups"],
@@ -95,7 +95,11 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
           if (group === undefined)
             return `group ${params.group} does not exist: ${shortList(await whyNoMember(admin, params.group, topics))}`;
           const { type, state, members } = group;
-          if (type === "share") rejectParameter("/group", "is a share group", "poll GET /queues/NAME for its lag");
+          if (type === "share") {
+            if (path === "ready") rejectParameter("/group", "is a queue", "it misses no job, so wait for caught-up");
+            const open = await whyNotDone(admin.engine, await services.queues.partitions(params.group), topics);
+            return open.length === 0 ? null : `queue ${params.group} has unfinished jobs: ${shortList(open)}`;
+          }
           const reasons = await wait[whyNot](group, topics);
           if (reasons.length === 0) return null;
           const size = `${members.length} member${members.length === 1 ? "" : "s"}`;

@@ -162,6 +162,26 @@ test("QU21 a queue names its topic, and a bulk acknowledgement fails if any of i
   expect(await get("/queues/mail")).toMatchObject({ accepted: 2 });
 });
 
+test("GR8 a queue has caught up only when each of its jobs is accepted or dead", async () => {
+  const { call, pass, receive, send, status } = await withQueue([2, 1]);
+  const whyNot = async () => (await send<Problem>("GET", "/groups/mail/caught-up?wait=0")).json.detail;
+  const settle = (job: Job | undefined, action: string) => call("POST", `/queues/mail/jobs/${job!.receipt}/${action}`);
+  expect(await whyNot()).toMatch(/jobs-0 has 2 waiting.*jobs-1 has 1 waiting/);
+  const jobs: Job[] = [];
+  while (jobs.length < 3) jobs.push(...(await receive("max=3")));
+  await settle(jobs[0], "accept");
+  await settle(jobs[1], "reject");
+  expect(await whyNot()).toContain("1 in flight");
+  await settle(jobs[2], "release?delay_ms=1000&reason=busy");
+  expect(await whyNot()).toContain("1 delayed (last error: busy)");
+  await pass(1_000);
+  await settle((await receive("max=1"))[0], "accept");
+  const paths = ["mail/caught-up?wait=5s", "audit-mail/caught-up?wait=0", "mail/caught-up?wait=0&topics=mail.dead"];
+  const statuses: number[] = [];
+  for (const path of [...paths, "mail/ready?wait=0"]) statuses.push(await status("GET", `/groups/${path}`));
+  expect(statuses).toEqual([200, 409, 409, 422]);
+});
+
 test("a dead job returns at its own offset or as a copy, or is discarded", async () => {
   const { call, get, pass, receive, status } = await withQueue([5]);
   const acknowledgements = (await receive("max=5")).map(({ receipt }) => ({ receipt, action: "reject" }));
