@@ -21,8 +21,8 @@ export const clear: Bench = {
       rows: [
         { shape: "One broker", figures: await measure(1, rounds) },
         { shape: "Three brokers", figures: await measure(3, rounds) },
-        { shape: "One broker, reset_sql with 4 aggregates", figures: await measure(1, rounds, 4) },
-        { shape: "Three brokers, reset_sql with 4 aggregates", figures: await measure(3, rounds, 4) },
+        { shape: "One broker, SQL with 4 aggregates", figures: await measure(1, rounds, 4) },
+        { shape: "Three brokers, SQL with 4 aggregates", figures: await measure(3, rounds, 4) },
       ],
     };
   },
@@ -53,7 +53,7 @@ async function measure(brokers: number, rounds: number, queryCount = 0) {
       await waitFor(isComplete, { what: `the rows of ${name}` });
     }
     const startMs = performance.now();
-    await post(queryCount > 0 ? "/clear?reset_sql=true" : "/clear");
+    await post("/clear");
     timesMs.push(performance.now() - startMs);
   }
   return { "median ms": rounded(median(timesMs)), "slowest ms": rounded(Math.max(...timesMs)) };

@@ -3,7 +3,6 @@
 import os
 import sys
 from collections.abc import Callable, Generator, Iterator
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -64,19 +63,12 @@ def vitrine(
     yield from _for_one_test(vitrine_cluster, vitrine_cluster.reset, monkeypatch, request)
 
 
-@pytest.fixture(scope="session")
-def vitrine_reset_sql() -> bool:
-    """Override it with True, and `vitrine_cleared` also starts the SQL queries again with empty state."""
-    return False
-
-
 @pytest.fixture
 def vitrine_cleared(
-    vitrine_cluster: Cluster, vitrine_reset_sql: bool, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest
+    vitrine_cluster: Cluster, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest
 ) -> Iterator[Cluster]:
     """Like `vitrine`, but cleared instead of reset, for a service that keeps running between tests."""
-    clear = partial(vitrine_cluster.clear, reset_sql=vitrine_reset_sql)
-    yield from _for_one_test(vitrine_cluster, clear, monkeypatch, request)
+    yield from _for_one_test(vitrine_cluster, vitrine_cluster.clear, monkeypatch, request)
 
 
 def _for_one_test(

@@ -10,7 +10,7 @@ test("a report covers the time since the last clear, and a kept cluster is neith
   const cluster = withFailureReports(
     { entry: join(root, "entry.cjs"), dataDir: "dir" },
     {
-      clear: async ({ resetSql }) => void done.push(`clear ${resetSql}`),
+      clear: async () => void done.push("clear"),
       reset: async () => void done.push("reset"),
       stop: async () => void done.push("stop"),
     },
@@ -19,15 +19,15 @@ test("a report covers the time since the last clear, and a kept cluster is neith
   vi.stubEnv("VITRINE_KEEP", "");
   expect((await cluster.report()).trim()).toBe("report --data-dir=dir --since=0");
   await cluster.reset();
-  await cluster.clear({ resetSql: true });
+  await cluster.clear();
   await cluster.stop();
   // Playwright rejects a hook whose source has any parameter that does not name its fixtures.
   expect(String(cluster.clear)).toMatch(/^[^(]*\(\)/);
 
   vi.stubEnv("VITRINE_KEEP", "1");
   expect(await cluster.report()).toMatch(/^report --data-dir=dir --since=\d{13} --keep\s*$/);
-  await expect(cluster.clear({})).rejects.toThrow("does not clear the kept cluster");
+  await expect(cluster.clear()).rejects.toThrow("does not clear the kept cluster");
   await expect(cluster.reset()).rejects.toThrow("does not reset the kept cluster");
   await cluster.stop();
-  expect(done).toEqual(["reset", "clear true", "stop"]);
+  expect(done).toEqual(["reset", "clear", "stop"]);
 });

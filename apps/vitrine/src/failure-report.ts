@@ -13,12 +13,7 @@ export interface FailureReports {
   reportOnFailure(context: { onTestFailed(handler: () => Promise<void>, timeoutMs?: number): void }): void;
 }
 
-export interface ClearOptions {
-  /** Also starts the cluster's SQL queries again with empty state. Default: false. */
-  readonly resetSql?: boolean | undefined;
-}
-
-type Lifecycle = Record<"reset" | "stop", () => Promise<void>> & { clear(options: ClearOptions): Promise<void> };
+type Lifecycle = Record<"clear" | "reset" | "stop", () => Promise<void>>;
 
 const TIMEOUT_MS = 30_000;
 
@@ -47,12 +42,7 @@ export function withFailureReports<Cluster extends Lifecycle>(
   const stop = async () => (isKept ? undefined : cluster.stop());
   const reportOnFailure: FailureReports["reportOnFailure"] = (context) =>
     context.onTestFailed(async () => console.error(`Vitrine's report:\n${await report()}`), TIMEOUT_MS);
-  // It can be passed as a hook, so it declares no parameter. Jest would take one for a `done` callback, and Playwright
-  // and Vitest read a hook's source, and take the parameter's fields for the names of fixtures.
-  function clear(): Promise<void> {
-    const resetSql = (arguments[0] as ClearOptions | null | undefined)?.resetSql;
-    return unlessKept("clear", () => cluster.clear({ resetSql }));
-  }
+  const clear = () => unlessKept("clear", cluster.clear);
   const lifecycle = { clear, reset: () => unlessKept("reset", cluster.reset), stop, [Symbol.asyncDispose]: stop };
   return { ...cluster, ...lifecycle, report, reportOnFailure };
 }

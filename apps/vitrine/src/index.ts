@@ -11,7 +11,7 @@ import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
 import { type Assertions, assertions } from "./assertions.ts";
 import { type BrokerControl, brokerControl } from "./broker-control.ts";
-import { type ClearOptions, type FailureReports, keepsFailedClusters, withFailureReports } from "./failure-report.ts";
+import { type FailureReports, keepsFailedClusters, withFailureReports } from "./failure-report.ts";
 import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { type Outage, type OutageOptions, startOutage } from "./outage.ts";
@@ -21,7 +21,7 @@ import { rejectLossy } from "./test-records.ts";
 export type { CompactionResult, ProduceOptions } from "./assertions.ts";
 export type { RecordToProduce, TopicRecord, ValueFormat } from "./test-records.ts";
 export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
-export type { ClearOptions, FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
+export type { FaultOptions, InjectedFault, Outage, OutageOptions, VitrineInit };
 export type { PageGrant, PageTokenOptions } from "./page-token.ts";
 
 export interface VitrineOptions {
@@ -64,11 +64,9 @@ export interface RunningVitrine extends Assertions, BrokerControl, FailureReport
   /** Removes all fault rules and outages, and releases the requests that they delay. */
   clearFaults(): Promise<void>;
   /**
-   * Ends faults, empties the topics and writes the records of `init` again. Running clients are not disturbed. A
-   * process warning names the SQL queries and Streams applications that keep their state.
+   * Ends faults, empties the topics and the state of SQL, and writes the records of `init` again. Running clients are
+   * not disturbed. A process warning names the Streams applications that keep their state.
    */
-  clear(options: ClearOptions): Promise<void>;
-  // A separate signature keeps `beforeEach(vitrine.clear)` valid, which passes the test's context.
   clear(): Promise<void>;
   /**
    * Deletes all fault rules, topics, groups, users and ACLs, except the administrator, then restores `topics` and
@@ -181,8 +179,8 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       clearFaults: async () => {
         await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults");
       },
-      clear: async ({ resetSql }: ClearOptions = {}) => {
-        await send("Vitrine could not be cleared", "POST", resetSql ? "/v1/clear?reset_sql=true" : "/v1/clear");
+      clear: async () => {
+        await send("Vitrine could not be cleared", "POST", "/v1/clear");
       },
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,

@@ -22,8 +22,6 @@ export { expect } from "@playwright/test";
 export interface VitrineFixtures {
   /** The worker's cluster, cleared for this test. Pages have its address as `window.VITRINE_URL`. */
   vitrine: RunningVitrine;
-  /** Whether that clear also starts the SQL queries again with empty state. Default: false. */
-  vitrineResetSql: boolean;
   /** The same cluster, with the members that `secure: true` adds. */
   securedVitrine: SecuredVitrine;
   /** On a secured cluster, pages get a page token with these permissions as `window.VITRINE_TOKEN`. */
@@ -68,7 +66,6 @@ export const test: TestType<
     // `startVitrine()` limits its own waits.
     { scope: "worker", timeout: 0 },
   ],
-  vitrineResetSql: [false, { option: true }],
   launchOptions: [
     async ({ launchOptions, browserName, workerVitrine }, use) => {
       if (!isSecured(workerVitrine) || browserName !== "chromium") return use(launchOptions);
@@ -83,8 +80,8 @@ export const test: TestType<
     await use(ignoreHTTPSErrors || (isSecured(workerVitrine) && !isTrusted));
   },
   vitrine: [
-    async ({ workerVitrine, vitrineResetSql }, use, testInfo) => {
-      await workerVitrine.clear({ resetSql: vitrineResetSql });
+    async ({ workerVitrine }, use, testInfo) => {
+      await workerVitrine.clear();
       await use(workerVitrine);
       if (testInfo.status === testInfo.expectedStatus || !["failed", "timedOut"].includes(testInfo.status!)) return;
       // Playwright replaces the worker after a failure, so the next test does not get a kept cluster.

@@ -98,11 +98,11 @@ describe.each([
     expect(await receive()).toMatchObject({ value: { n: 4 } });
   });
 
-  test("the response names the SQL state that remains, and reset_sql leaves only the seed records", async () => {
+  test("the state of SQL has only the seed records after a clear", async () => {
     const warning = async (path: string) =>
       (await cluster.fetch(path, { method: "POST" })).headers.get("vitrine-warning");
     const counts = () => runSql(cluster, "SELECT n, seen FROM counts");
-    expect(await warning("/clear?reset_sql=true")).toBeNull();
+    expect(await warning("/clear")).toBeNull();
     await runSql(
       cluster,
       `CREATE STREAM seeds (n INT) WITH (KAFKA_TOPIC = 'seeded', VALUE_FORMAT = 'JSON');
@@ -112,13 +112,10 @@ describe.each([
        SELECT * FROM rows_by_key`,
     );
     await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 1 }]);
-    expect(await warning("/clear")).toMatch(/state of query CTAS_COUNTS_\d+, table ROWS_BY_KEY\. .*reset_sql=true/);
+    await call("POST", "/topics/seeded/values", { n: 0 });
     await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 2 }]);
-    if (secure) expect(await warning("/clear?reset_sql=true")).toBeNull();
-    else {
-      expect((await run(["clear", "--url", cluster.url])).stderr).toContain("CTAS_COUNTS");
-      expect(await run(["clear", "--reset-sql", "--url", cluster.url])).toMatchObject({ code: 0, stderr: "" });
-    }
+    if (secure) expect(await warning("/clear")).toBeNull();
+    else expect(await run(["clear", "--url", cluster.url])).toMatchObject({ code: 0, stderr: "" });
     await expect.poll(counts, { timeout: 60_000 }).toEqual([{ N: 0, SEEN: 1 }]);
     await runSql(cluster, "DROP STREAM seeds CASCADE; DROP TABLE rows_by_key");
   }, 180_000);
@@ -128,12 +125,8 @@ describe.each([
       const user = await cluster.createUser("olga", { role: "operator" });
       await clear();
       expect((await user.fetch("/clear", { method: "POST" })).status).toBe(403);
-      for (const [method, step] of [
-        ["POST", "begin"],
-        ["POST", "end"],
-        ["GET", "state"],
-      ] as const)
-        expect((await user.fetch(`/sql/clear/${step}`, { method })).status).toBe(403);
+      for (const step of ["begin", "end"])
+        expect((await user.fetch(`/sql/clear/${step}`, { method: "POST" })).status).toBe(403);
     });
   else
     test("the commands clear and reset, and a reset with members points to clear", async () => {
@@ -147,7 +140,7 @@ describe.each([
 test("the response names a Streams application, while it runs and after it has stopped", async () => {
   const topics = ["orders", "orders-changelog", "totals"].map((name) => `--topic=${name}:1`);
   await using cluster = await startCluster({ ephemeral: true, args: ["--brokers", "1", ...topics] });
-  const warning = async () => (await cluster.control("/clear?reset_sql=true")).headers.get("vitrine-warning");
+  const warning = async () => (await cluster.control("/clear")).headers.get("vitrine-warning");
   const builder = new StreamsBuilder();
   const strings = { key: serdes.string(), value: serdes.string() };
   builder.stream("orders", strings).groupByKey().count({ store: "counts" });

@@ -113,25 +113,22 @@ test("Playwright attaches the report to a failed test, keeps its cluster, and co
   await expectKept(stderr);
 });
 
-test("with vitrineResetSql, each Playwright test counts from zero, and a plain clear warns", async () => {
+test("each Playwright test counts from zero in SQL", async () => {
   const ksql = `CREATE STREAM IF NOT EXISTS clicks (page STRING)
       WITH (KAFKA_TOPIC = 'clicks', VALUE_FORMAT = 'JSON', PARTITIONS = 1);
     CREATE TABLE IF NOT EXISTS views AS SELECT page, COUNT(*) AS n FROM clicks GROUP BY page;`;
   writeFailing(
     "a.spec.ts",
     `import { expect, test } from "vitrine/playwright";
-     test.use({ vitrineResetSql: true });
      for (const name of ["first", "second"])
        test(name, async ({ vitrine }) => {
          await fetch(vitrine.url + "/sql", { method: "POST", body: ${JSON.stringify(ksql)} }).then((r) => r.text());
          await vitrine.produce("clicks", { value: { page: "home" } });
          expect(await vitrine.records("VIEWS", { count: 1 })).toMatchObject([{ value: { N: 1 } }]);
-       });
-     test("warns", ({ vitrine }) => vitrine.clear());`,
+       });`,
   );
-  const { stdout, stderr } = await user.run("npx playwright test -c failing --reporter list");
-  expect(stdout).toContain("3 passed");
-  expect((stdout + stderr).match(/did not reset the state of query CTAS_VIEWS/g)).toHaveLength(1);
+  const { stdout } = await user.run("npx playwright test -c failing --reporter list");
+  expect(stdout).toContain("2 passed");
 });
 
 test.each(["0", "1"])("vitest reports the errors of the failed test only, with VITRINE_KEEP=%s", async (keep) => {

@@ -1,4 +1,4 @@
-/** After POST /clear?reset_sql=true, SQL's results are those of the test's own records, and of no earlier ones. */
+/** After POST /clear, SQL's results are those of the test's own records, and of no earlier ones. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -115,7 +115,7 @@ async function expectResults(cluster: RunningCluster, books: Books, { timeout } 
 }
 
 async function clear(cluster: RunningCluster): Promise<void> {
-  const response = await cluster.fetch("/clear?reset_sql=true", { method: "POST" });
+  const response = await cluster.fetch("/clear", { method: "POST" });
   expect([response.status, await response.text(), response.headers.get("vitrine-warning")]).toEqual([204, "", null]);
   await expectResults(cluster, NOTHING, { ...POLL, timeout: 0 });
 }
@@ -182,7 +182,7 @@ test("XC9 a push query that stays open counts from zero, and keeps its LIMIT", T
   expect((await cluster.control("/clear")).headers.get("vitrine-warning")).toContain("query transient_");
   await click();
   expect(await next()).toEqual(["home", 2]);
-  expect((await cluster.control("/clear?reset_sql=true")).status).toBe(204);
+  expect((await cluster.control("/clear")).status).toBe(204);
   await click();
   expect([await next(), (await lines.next()).done]).toEqual([["home", 1], true]);
 });

@@ -33,7 +33,6 @@ test("XC8 a stopped query stays stopped on a new server, and RESUME starts it em
   await clearCluster(new Admin(engine));
   const next = startService(engine, "restarts", { stateDir });
   expect(await next.client.queries()).toMatchObject([{ state: "PAUSED", metrics: null }]);
-  expect(await next.service.stateHolders(client.session.caller)).toEqual([expect.stringContaining("unfinished")]);
   await next.client.run("INSERT INTO clicks VALUES ('a', 1); INSERT INTO clicks VALUES ('c', 1); RESUME ALL");
   await expectCounts(next.client, { a: 1, c: 1 }, "WHERE k != 'b'");
 });

@@ -7,9 +7,9 @@ import { dataCommand, run } from "./data-command.ts";
 const TIMEOUT_MS = 120_000;
 
 export function defineTestClusterCommands(program: Command): void {
-  dataCommand(program, "clear", "empty an ephemeral cluster's topics; clients keep running")
-    .option("--reset-sql", "also start the SQL queries again with empty state")
-    .action((options) => post(options, options.resetSql ? "/clear?reset_sql=true" : "/clear", "Cleared the cluster."));
+  dataCommand(program, "clear", "empty an ephemeral cluster's topics; clients keep running").action((options) =>
+    post(options, "/clear", "Cleared the cluster."),
+  );
   dataCommand(program, "reset", "return an ephemeral cluster to its initial state").action((options) =>
     post(options, "/reset", "Reset the cluster."),
   );

@@ -1,5 +1,3 @@
-import warnings
-
 import pytest
 
 COUNTS = """
@@ -8,10 +6,10 @@ CREATE TABLE views AS SELECT page, COUNT(*) AS n FROM clicks GROUP BY page;
 """
 
 
-@pytest.fixture(scope="module")
-def vitrine_reset_sql(vitrine_cluster):
+@pytest.fixture(scope="module", autouse=True)
+def counts(vitrine_cluster):
     vitrine_cluster.request("POST", "/services/ksql/ksql", {"ksql": COUNTS})
-    yield True
+    yield
     vitrine_cluster.reset()
 
 
@@ -19,9 +17,3 @@ def vitrine_reset_sql(vitrine_cluster):
 def test_each_test_counts_from_zero(vitrine_cleared, _round):
     vitrine_cleared.request("POST", "/v1/topics/clicks/values", {"page": "home"})
     assert [record.value for record in vitrine_cleared.records("VIEWS", count=1)] == [{"N": 1}]
-
-
-def test_a_clear_without_the_option_names_the_query(vitrine_cleared):
-    with warnings.catch_warnings(record=True) as shown:
-        vitrine_cleared.clear()
-    assert any("query CTAS_VIEWS" in str(warning.message) for warning in shown)

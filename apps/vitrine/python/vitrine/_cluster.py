@@ -324,12 +324,12 @@ class Cluster:
         """Brings all brokers back, deletes all faults, topics and groups, and restores `topics` and `init`."""
         self._empty("/v1/reset")
 
-    def clear(self, *, reset_sql: bool = False) -> None:
-        """Ends faults, empties the topics and writes the records of `init` again. Running clients are not disturbed.
+    def clear(self) -> None:
+        """Ends faults, empties the topics and the state of SQL, and writes the records of `init` again.
 
-        `reset_sql` also starts the SQL queries again with empty state. A warning names whatever keeps its state.
+        Running clients are not disturbed. A warning names the Streams applications that keep their state.
         """
-        self._empty("/v1/clear?reset_sql=true" if reset_sql else "/v1/clear")
+        self._empty("/v1/clear")
 
     def stop(self) -> None:
         """Stops the cluster and deletes its data. Further calls have no effect."""

@@ -1,8 +1,6 @@
 /** POST /clear: empties an ephemeral cluster's topics, and keeps everything that running clients depend on. */
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import { withSideEffects } from "@vitrine/operations";
-import Type from "typebox";
-import { querySchema } from "../http/query.ts";
 import type { RouteOptions } from "../options.ts";
 import { clearWithState } from "../services/clear-state.ts";
 import { addRoute } from "./add-route.ts";
@@ -10,27 +8,22 @@ import { afterRecovery, rejectNotRestored, requireEphemeral } from "./reset.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
-const ClearQuery = querySchema({
-  reset_sql: Type.Boolean({ description: "restart SQL queries with empty state" }),
-});
-
 export function clearRoutes(routes: RouteList, options: RouteOptions): void {
   const { ephemeral, aroundReset } = options;
   addRoute(routes, "POST", "/clear", {
     tags: ["cluster"],
     operationId: "clearCluster",
     permission: ADMINISTRATOR_ONLY,
-    summary: "Delete all records and fault rules, and keep topics, groups and running clients",
+    summary: "Delete all records, SQL state and fault rules, and keep topics, groups and running clients",
     description:
       "Only on an ephemeral cluster's gateway. Brings back every broker, moves groups and queues to the end, and " +
       "writes the seed records again. `Vitrine-Warning` names what keeps state.",
-    querystring: ClearQuery,
     options: { config: { runsAsNode: true } },
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
     async handler(request, reply) {
       requireEphemeral(ephemeral, "cleared");
       const clear = async () => {
-        const cleared = clearWithState(request, options, request.query.reset_sql === true);
+        const cleared = clearWithState(request, options);
         const warning = await withSideEffects("possible", cleared);
         if (warning !== null) reply.header("vitrine-warning", warning);
       };

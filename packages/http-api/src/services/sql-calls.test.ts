@@ -12,7 +12,7 @@ async function startService() {
   const requests: string[] = [];
   const server = createServer(({ method, url, headers }, response) => {
     requests.push(`${method} ${url}`);
-    const body = { service_id: "own", holders: ["table USERS", "query TOTALS_é"], last: headers["last-event-id"] };
+    const body = { service_id: "own", last: headers["last-event-id"] };
     response.writeHead(url!.includes("missing") ? 404 : 200, {
       "vitrine-stale": "yes",
       "x-private": "1",
@@ -44,17 +44,12 @@ test("a clear calls SQL only if it is used, and names the state that remains", a
   const { requests, services } = await startService();
   const cluster = new SmallCluster(QUICK_COORDINATORS, { ephemeral: true });
   const { createTopic, send } = await startGateway(cluster, () => ({ ephemeral: true, services }));
-  const clear = async (query = "") => {
-    const { status, headers } = await send("POST", `/clear${query}`);
+  const clear = async () => {
+    const { status, headers } = await send("POST", "/clear");
     const names = String(headers["vitrine-warning"]).matchAll(/the state of (.*?)\. /g);
     return [status, requests.splice(0), Array.from(names, ([, listed]) => listed)];
   };
-  expect(await clear("?reset_sql=1")).toEqual([204, [], []]);
+  expect(await clear()).toEqual([204, [], []]);
   for (const id of ["own", "other"]) await createTopic(`_vitrine-sql-${id}-commands`, [0]);
-  expect(await clear()).toEqual([204, ["GET /sql/clear/state"], ["query TOTALS_?, table USERS", "SQL service other"]]);
-  expect(await clear("?reset_sql=1")).toEqual([
-    204,
-    ["POST /sql/clear/begin", "POST /sql/clear/end"],
-    ["SQL service other"],
-  ]);
+  expect(await clear()).toEqual([204, ["POST /sql/clear/begin", "POST /sql/clear/end"], ["SQL service other"]]);
 });

@@ -1,8 +1,7 @@
 /** Starts persistent queries again with empty state, in two durable steps (XC8, XC28). */
 import { Backoff } from "@vitrine/kafka-client";
-import type { CatalogState, StoredQuery } from "../catalog/catalog-state.ts";
+import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { SqlError } from "../language/errors.ts";
-import { isStateful } from "../planner/sources.ts";
 import type { CatalogWriter } from "./catalog-writer.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { STOP_TIMEOUT_MS } from "./limits.ts";
@@ -22,15 +21,6 @@ type Selection = (query: StoredQuery) => boolean;
 /** It awaits a restart that is not part of a rebuild, which starts its queries itself. */
 export function isStopped({ awaitsRestart, rebuild }: StoredQuery): boolean {
   return awaitsRestart === true && rebuild === undefined;
-}
-
-/** Names those that a clear must restart, for its warning. */
-export function queriesWithState({ queries }: CatalogState): string[] {
-  return [...queries.values()].flatMap((query) => {
-    const { id, plan } = query.definition;
-    if (isStopped(query)) return `query ${id} (stopped by an unfinished clear)`;
-    return isStateful(plan.root) || query.rebuild !== undefined ? `query ${id}` : [];
-  });
 }
 
 /** Resolves when the queries write nothing more on any server, and their state is deleted. It can be repeated. */

@@ -104,8 +104,6 @@ export interface SqlService {
   ownedQueries(user: string, to: string | null, session: Session): Promise<string[]>;
   /** For administrators. The caller empties the topics between the two steps, and no state remains (XC28). */
   clear(step: "begin" | "end", session: Session): Promise<void>;
-  /** For administrators: what remembers earlier records, such as "query CTAS_TOTALS_1" or "table USERS". */
-  stateHolders(caller: Caller): Promise<string[]>;
   /** Ends all queries and deletes the command topic, and the sink topics that match one of the patterns. */
   terminateCluster(deleteTopicPatterns: readonly string[], session: Session): Promise<void>;
   close(): Promise<void>;

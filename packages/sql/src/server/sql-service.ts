@@ -26,7 +26,7 @@ import { isChange, prepare } from "./prepare.ts";
 import { checkProperty, Properties } from "./properties.ts";
 import type { ApplicationHost } from "./query-application.ts";
 import { explainQuery, explainStatement, type QueryContext, reportQuery } from "./query-descriptions.ts";
-import { discardReadState, queriesWithState, type RestartParts, startStopped, stopForRestart } from "./restarts.ts";
+import { discardReadState, type RestartParts, startStopped, stopForRestart } from "./restarts.ts";
 import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
 import type { ParsedStatement, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
@@ -263,15 +263,6 @@ class Service implements SqlService {
       await startStopped(() => true, parts);
       await discardReadState(parts);
       await this.#transient.views.rebuilt(session.signal);
-    });
-  }
-
-  stateHolders(caller: Caller) {
-    return this.#serve(undefined, async () => {
-      requireAdministrator(caller, "list the state of all queries");
-      await this.#refresh();
-      const { state } = this.#commands;
-      return [...queriesWithState(state), ...this.#transient.stateHolders(state)];
     });
   }
 

@@ -176,13 +176,6 @@ export class TransientQueries {
     }
   }
 
-  /** What remembers records on this server, besides the persistent queries and the tables that they write. */
-  stateHolders(state: CatalogState): string[] {
-    const tables = this.views.names().filter((name) => state.queryThatCreated(name) === undefined);
-    const pushes = Array.from(this.#statefulPushes, ({ id }) => `query ${id}`);
-    return [...tables.map((name) => `table ${name}`), ...pushes];
-  }
-
   close(): void {
     this.views.close();
   }

@@ -69,11 +69,6 @@ export class TableViews {
     for (const view of this.#views.values()) if (view.source.topic === topic) view.noteWrite();
   }
 
-  /** The tables whose copies are open. */
-  names(): string[] {
-    return [...this.#views.keys()];
-  }
-
   /** Rebuilds the open copies now, and the others when they are opened. Subscriptions get a new snapshot (XV3). */
   startGeneration(generation: number): void {
     this.#generation = generation;

@@ -10,7 +10,4 @@ export function clearRoutes(app: FastifyInstance, { service, sessions }: RestCon
       await service.clear(step, sessions.open(request, reply.raw));
       return sendJson(reply, { service_id: serviceId });
     });
-  app.get("/sql/clear/state", async ({ identity }, reply) =>
-    sendJson(reply, { service_id: serviceId, holders: await service.stateHolders(identity) }),
-  );
 }

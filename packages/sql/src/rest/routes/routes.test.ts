@@ -182,7 +182,6 @@ test("the server describes itself, and the tasks of each query", async () => {
       clusterStatus: { "localhost:80": { activeStandbyPerQuery: { [queryId]: tasks } } },
     }),
   );
-  expect(parsed(await send("/sql/clear/state"))).toEqual({ service_id: "routes", holders: [`query ${queryId}`] });
   expect(parsed(await send("/sql/ownership?user=ANONYMOUS"))).toEqual({ queries: [queryId] });
   expect(parsed(await send("/sql/ownership?user=ann"))).toEqual({ queries: [] });
 });
