@@ -171,15 +171,16 @@ def test_a_consumer_with_a_pattern_is_ready_only_when_it_has_noticed_a_new_topic
 
 
 @pytest.mark.parametrize("connects_first", [False, True])
-def test_a_health_check_does_not_make_a_consumer_look_like_one_with_a_pattern(vitrine, recwarn, connects_first):
+def test_a_wait_that_cannot_rule_out_a_pattern_fails_unless_it_names_the_topics(vitrine, connects_first):
     group = f"checked-{connects_first}"
     with service(vitrine, group, lists_topics=True, connects_first=connects_first):
         vitrine.until_group_ready(group)
         vitrine.produce(f"orders-dead-{connects_first}", {"value": "failed"})
-        vitrine.until_group_ready(group)
-        vitrine.until_caught_up(group)
-    # The similar name alone is only worth a warning (GR6).
-    assert [str(one.message) for one in recwarn if "may subscribe by pattern" not in str(one.message)] == []
+        # A health check's listing does not show a pattern, but the name is similar (GR6).
+        with pytest.raises(VitrineError, match="may subscribe by pattern"):
+            vitrine.until_caught_up(group, timeout=0)
+        vitrine.until_group_ready(group, topics=["orders"])
+        vitrine.until_caught_up(group, topics=["orders"])
 
 
 def test_a_queue_is_done_when_its_job_is_accepted(vitrine):

@@ -23,8 +23,8 @@ const require = createRequire(import.meta.url);
 export interface UnnoticedTopic {
   readonly topic: string;
   readonly message: string;
-  /** If not, it is only worth a warning. */
-  readonly isLikely: boolean;
+  /** False for a topic that does not exist, and so has no record to wait for. */
+  readonly isAwaited: boolean;
 }
 
 /** The topics that the members have named or been assigned, and those that their broker-side patterns match. */
@@ -60,8 +60,8 @@ function awaitedByName(
     .filter((topic) => !subscribed.includes(topic))
     .map((topic) =>
       admin.engine.topic(topic)
-        ? { topic, isLikely: true, message: `its consumer has not noticed that ${topic} exists by now; ${ADVICE}` }
-        : { topic, isLikely: false, message: missingTopic(topic) },
+        ? { topic, isAwaited: true, message: `its consumer has not noticed that ${topic} exists by now; ${ADVICE}` }
+        : { topic, isAwaited: false, message: missingTopic(topic) },
     );
 }
 
@@ -77,6 +77,8 @@ function awaitedByPattern(
   return [...Map.groupBy(listings, clientKey)].flatMap(([key, ofClient]) => {
     const { clientId } = ofClient[0]!;
     const hasPattern = showsPattern(key, ofClient, evidence);
+    // Only these libraries' requests prove that there is no pattern.
+    if (!hasPattern && NAMES_UNLESS_PATTERN.test(ofClient[0]!.software ?? "")) return [];
     return candidates.flatMap((topic) => {
       const isUnseen = ofClient.every(({ unseen }) => unseen.includes(topic));
       if (!isUnseen && !isReacting(ofClient)) return [];
@@ -84,7 +86,7 @@ function awaitedByPattern(
       const isLikely = hasPattern && isSimilar;
       const how = `${isLikely ? "seems to" : "may"} subscribe by pattern`;
       const message = `client ${clientId} ${how}, and has not noticed the new topic ${topic}; ${ADVICE}`;
-      return isLikely || (isUnseen && (hasPattern || isSimilar)) ? [{ topic, message, isLikely }] : [];
+      return isLikely || (isUnseen && (hasPattern || isSimilar)) ? [{ topic, message, isAwaited: true }] : [];
     });
   });
 }

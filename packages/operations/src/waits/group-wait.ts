@@ -153,8 +153,8 @@ export class GroupWait {
   ): Promise<string[]> {
     if (group.type !== "classic") return [];
     const reasons: string[] = [];
-    for (const { topic, message, isLikely } of await unnoticedTopics(this.#admin, group, topics))
-      if (await matters(topic)) (isLikely ? reasons : this.warnings).push(message);
+    for (const { topic, message, isAwaited } of await unnoticedTopics(this.#admin, group, topics))
+      if (await matters(topic)) (isAwaited ? reasons : this.warnings).push(message);
     return reasons;
   }
 

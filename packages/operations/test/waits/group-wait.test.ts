@@ -209,12 +209,12 @@ const BEFORE_JOINING = { lists: listAll, names: nameTopic, nothing: () => Promis
 
 test.each([
   ["confluent-kafka-python", "lists", "orders.us", "reasons"],
-  ["confluent-kafka-python", "lists", "invoices", "warnings"],
-  ["confluent-kafka-python", "nothing", "orders.us", "warnings"],
+  ["confluent-kafka-python", "lists", "invoices", "reasons"],
+  ["confluent-kafka-python", "nothing", "orders.us", "reasons"],
   ["apache-kafka-java", "nothing", "orders.us", "reasons"],
-  ["apache-kafka-java", "names", "orders.us", "warnings"],
+  ["apache-kafka-java", "names", "orders.us", null],
   ["apache-kafka-java", "names", "invoices", null],
-  ["sarama", "lists", "orders.us", "warnings"],
+  ["sarama", "lists", "orders.us", "reasons"],
   ["sarama", "lists", "invoices", null],
 ] as const)("GR6: %s, which %s before joining, has not listed %s: %s", async (software, before, topic, field) => {
   const { node, member, check } = await scene({ software, beforeJoining: BEFORE_JOINING[before] });
