@@ -168,7 +168,7 @@ function ensureDeadLetterTopic(store: QueueStore, name: string, sources: readonl
   return ensureTopic(admin, { name, partitions: 1, replicationFactor: -1, configs });
 }
 
-/** QK13 */
+/** Apache Kafka compacts a topic without regard to its share groups (QK13). */
 async function rejectCompacted(admin: Admin, topic: string): Promise<void> {
   // A worker's first receive creates the queue, and it may lack the permission to read the topic's configs.
   const configs = await admin
