@@ -10,7 +10,7 @@ import { startKafkaTarget, startVitrineTarget, type Target } from "./contract/ta
 import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
-function testContract(start: () => Promise<Target>): void {
+function testContract(start: () => Promise<Target>, apiVersionsMax: number): void {
   let target: Target;
   beforeAll(async () => void (target = await start()));
   afterAll(() => target?.stop());
@@ -26,10 +26,10 @@ function testContract(start: () => Promise<Target>): void {
   describe("Producer", () => testProducer(() => target));
   describe("Consumer", () => testConsumer(() => target));
   describe("consumer groups", () => testGroups(() => target));
-  describe("Admin", () => testAdmin(() => target));
+  describe("Admin", () => testAdmin(() => target, apiVersionsMax));
   describe("when a broker is killed", () =>
     testFailover(() => target, { ...PRODUCER_FAILOVER, ...CONSUMER_FAILOVER, ...GROUPS_FAILOVER, ...ADMIN_FAILOVER }));
 }
 
-describe("on Vitrine", () => testContract(startVitrineTarget));
-describeWith(kafkaJars(), "on Apache Kafka", ({ classPath }) => testContract(() => startKafkaTarget(classPath)));
+describe("on Vitrine", () => testContract(startVitrineTarget, 4));
+describeWith(kafkaJars(), "on Apache Kafka", ({ classPath }) => testContract(() => startKafkaTarget(classPath), 5));

@@ -12,7 +12,8 @@ const { ConfigResourceTypes } = kafkajsModule;
 
 const TIMEOUT_MS = 10_000;
 
-export function testAdmin(target: () => Target): void {
+/** `apiVersionsMax` is the newest version of ApiVersions that the brokers support. */
+export function testAdmin(target: () => Target, apiVersionsMax: number): void {
   let admin: Admin;
   let kafkajs: KafkajsAdmin;
   let producer: Producer;
@@ -238,7 +239,7 @@ export function testAdmin(target: () => Target): void {
   });
 
   test.concurrent("lists a broker's API versions and a topic's eligible leader replicas", async () => {
-    const api = { key: ApiKey.ApiVersions, name: "ApiVersions", max: 4, usable: 4 };
+    const api = { key: ApiKey.ApiVersions, name: "ApiVersions", max: apiVersionsMax, usable: 4 };
     expect(await admin.apiVersions(1, TIMEOUT_MS)).toContainEqual(expect.objectContaining(api));
     const name = await target().createTopic("eligible", { partitions: 1 });
     await eventually(async () =>
