@@ -86,13 +86,17 @@ test("each group's offsets are sent as its member, and the commit stands if they
   const { script, ends, run } = setUp();
   const stable = Promise.withResolvers<never>();
   const fetch = vi.spyOn(Admin.prototype, "fetchStableOffsets").mockReturnValue(stable.promise);
-  onTestFinished(() => fetch.mockRestore());
+  const find = vi.spyOn(Admin.prototype, "findGroup").mockResolvedValue(null);
+  onTestFinished(() => [fetch, find].forEach((spy) => spy.mockRestore()));
   const result = run({ offsets: { g: { a: { 0: 5, 1: 6 } }, h: { a: { 0: 7 } } } });
   expect([await after(0, result), ends]).toEqual(["pending", ["commit"]]);
   expect(script.sendOffsets.mock.calls).toMatchObject([
     [[{ offset: 5 }, { offset: 6 }], { groupId: "g", ...MEMBER }],
     [[{ offset: 7 }], { groupId: "h" }],
   ]);
+  // Only a group without a member is checked, and only once a joining member would wait for its offsets.
+  expect(find.mock.calls).toEqual([["h"]]);
+  expect(find.mock.invocationCallOrder[0]).toBeGreaterThan(script.sendOffsets.mock.invocationCallOrder[1]!);
   expect(fetch.mock.calls).toMatchObject(["g", "h"].map((group) => [group, { timeoutMs: 10_000 }]));
   stable.reject(new Error("no coordinator"));
   expect(await result).toEqual({ ranges: [] });
