@@ -26,9 +26,9 @@ test.each<[string, (h: Harness) => unknown]>([
   fail(h);
   h.write();
   for (const failure of [h.status().lastError, h.partition.deadLetters(1)[0]]) expect(failure?.reason).toContain(cause);
-  expect([h.partition.retainedOffset(Infinity), h.partition.deadLetters(0)]).toEqual([0, []]);
+  expect([h.partition.retainedOffset(1), h.partition.deadLetters(0)]).toEqual([0, []]);
   h.partition.advanceLogStart(1);
-  expect(h.partition.retainedOffset(Infinity)).toBe(Infinity);
+  expect(h.partition.retainedOffset(1)).toBe(1);
 });
 
 test.each([
