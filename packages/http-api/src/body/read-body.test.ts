@@ -118,7 +118,10 @@ test.each([
 
 const CLOSED = { additionalProperties: false };
 const SCHEMA = Type.Object(
-  { count: Type.Optional(Type.Number()), inner: Type.Optional(Type.Object({}, CLOSED)) },
+  {
+    count: Type.Optional(Type.Number()),
+    inner: Type.Optional(Type.Object({ size: Type.Optional(Type.Number()) }, CLOSED)),
+  },
   CLOSED,
 );
 const json = (body: string | Buffer, type = "", options = {}) =>
@@ -158,7 +161,8 @@ test.each([
   ['{"count":"1"}', at("/count"), /^$/],
   ['{"cuont":1}', at("/cuont"), /count\?/],
   ['{"a/b~":1}', at("/a~1b~0"), /count, inner/],
-  ['{"inner":{"cuont":1}}', at("/inner/cuont"), /^$/],
+  ['{"inner":{"cuont":1}}', at("/inner/cuont"), /^valid fields are size$/],
+  ['{"inner":{"szie":1}}', at("/inner/szie"), /size\?/],
   ['{"constructor":1}', { status: 400, type: "/problems/forbidden-member" }, /^$/],
 ])("the JSON body %s is rejected with its position, and a hint if one applies", async (body, fields, hint) => {
   const problem = await problemFrom(() => json(body));
