@@ -145,9 +145,13 @@ test("a retention preview has the range that each partition would lose", async (
   const orders = logs.filter(({ topic }) => topic === "orders");
   const topic = admin.engine.topic("orders")!;
   expect(await wouldDelete(admin, topic, [["segment.ms", "1000"]])).toBeNull();
-  expect(await wouldDelete(admin, topic, [["retention.ms", "60000"]])).toMatchObject({
-    records: sum(orders.map(({ records }) => records.length)),
-    partitions: orders.map((log) => ({ partition: log.partition, log_start: log.start, would_start: log.end })),
-    unavailable: [],
-  });
+  // The records have old timestamps, but have only just arrived.
+  expect(await wouldDelete(admin, topic, [["retention.ms", "3600000"]])).toMatchObject({ records: 0, partitions: [] });
+  await expect
+    .poll(() => wouldDelete(admin, topic, [["retention.ms", "1"]]))
+    .toMatchObject({
+      records: sum(orders.map(({ records }) => records.length)),
+      partitions: orders.map((log) => ({ partition: log.partition, log_start: log.start, would_start: log.end })),
+      unavailable: [],
+    });
 });
