@@ -210,7 +210,7 @@ test("PB98: a lag that grows under an injected delay is that fault's symptom", (
 
 test("PB98: a queue's workers and a transaction's producer are blamed only while the cluster works", async () => {
   const counts = { lag: 5, waiting: 5, in_flight: 0, delayed: 0, accepted: 1, failed: 0, lost: 0, dead: 0 };
-  const detail = { queue: "mail", topics: ["other"], ...counts, settings: { dead_letter_topic: null } };
+  const detail = { queue: "mail", topics: ["other"], partitions: [], ...counts, settings: { dead_letter_topic: null } };
   const queue: ObservedQueue = { isStale: false, workers: 1, detail: detail as unknown as QueueDetail };
   const { pass, engine, live, about } = scene({ queues: [queue] });
   const log = { logStart: 0, highWatermark: 9, lastStableOffset: 4, leaderEpoch: 0, replicas: [] };
