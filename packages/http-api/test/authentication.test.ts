@@ -255,6 +255,7 @@ test("HA14: a forwarded request asserts the principal, and ends with the caller'
     name: "bob",
     host: "127.0.0.1",
     scope: [{ resourceType: "TOPIC", resourceName: "orders", patternType: "LITERAL", operation: "READ" }],
+    tokenId: token.id,
   });
   await send("DELETE", `/tokens/${token.id}`, undefined, basic("bob"));
   await expect(text(body!)).rejects.toThrow("terminated");
