@@ -145,6 +145,11 @@ test.each(SEEDS)("results and snapshots agree with the log: seed %d (SO5, PW3, P
       const offsets = calls.flatMap((call) => (call.page === page && call.key === key ? run.offsetsOf(call) : []));
       expect(offsets).toEqual(offsets.toSorted((a, b) => a - b));
     }
+  // A store of one key loads it with the same request as a read, so its load may be among the delayed responses.
+  for (const page of pages) {
+    page.delaysReads = false;
+    while (page.responses.length > 0) await page.respond();
+  }
   for (const { store, keys } of mounts) {
     const loaded = store.load();
     for (let round = 0; round < 3; round++)
