@@ -42,7 +42,7 @@ export function PageSchema<Item extends TSchema>(item: Item) {
 
 /** A page of a list that is collected from all coordinators. */
 export function CoordinatorPageSchema<Item extends TSchema>(item: Item) {
-  const description = "with partial=1: brokers that did not respond, so the list may be incomplete; absent if all did";
+  const description = "with partial=1: the brokers that did not respond, if any";
   return Type.Object({
     ...PageSchema(item).properties,
     unavailable: Type.Optional(Type.Array(NodeIdSchema, { description })),

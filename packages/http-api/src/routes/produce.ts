@@ -72,8 +72,8 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
       description:
         "All records were written. A stream (NDJSON, json-seq, lines, CSV, split=array) gets one line per record, in " +
         "order. An endless upload gets them live, and a failure aborts its response; if it does not read them, one " +
-        "line may cover several records, given by `last_n`, `last_offset` and `records`. A partly stored write gets " +
-        "an error status, and they are in the problem's `receipts`",
+        "line may cover several records, given by `last_n`, `last_offset` and `records`. An error has them in " +
+        "`receipts`",
       content: { "application/json": { schema: ProduceReply }, "application/x-ndjson": { schema: ReceiptLine } },
     },
   };
