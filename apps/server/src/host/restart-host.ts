@@ -41,6 +41,8 @@ export async function restartHost({ dataDir, options, cwd, detach, isOwnPort, st
   process.chdir(cwd);
   const plan = await planHost(dataDir, raw);
   if (!plan.ok) throw unchanged(plan.message);
+  // The new host recalls and reports the stored variables itself. If it inherited them, they would count as named.
+  for (const variable of Object.keys(plan.value.settings.variables)) Reflect.deleteProperty(process.env, variable);
   const ports = await checkNamedPorts(portsOfHost(plan.value), isOwnPort);
   if (!ports.ok) throw unchanged(ports.message);
   const problem = await certificateProblemOf(plan.value, dataDir);
