@@ -193,12 +193,11 @@ test.each(["stream", "frame"])("a %s writes to a partition that was just added, 
       });
     } else {
       const request = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: bodies.join("\n") };
-      const receipts = (await (await cluster.fetch(`/topics/${topic}/records`, request)).text()).trim().split("\n");
-      expect(receipts.map((line): unknown => JSON.parse(line))).toMatchObject([
-        { partition: 0, offset: added - 1 },
-        { partition: added, offset: 0 },
-        { error: { status: 404 } },
-      ]);
+      const response = await cluster.fetch(`/topics/${topic}/records`, request);
+      expect(response.status).toBe(422);
+      expect(await response.json()).toMatchObject({
+        receipts: [{ partition: 0, offset: added - 1 }, { partition: added, offset: 0 }, { error: { status: 404 } }],
+      });
     }
   }
 });
