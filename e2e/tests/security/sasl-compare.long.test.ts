@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
-import { saltPassword } from "@vitrine/security/authentication";
+import { nodeAuthorization, saltPassword } from "@vitrine/security/authentication";
 import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { parseProperties } from "@vitrine/core";
 import * as protocol from "@vitrine/protocol";
@@ -28,6 +28,7 @@ import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { runCommand } from "../../tools/run-command.ts";
 
+const CLUSTER_SECRET = "the secret of this cluster";
 const { ApiKey } = protocol;
 const SECURITY = "org.apache.kafka.common.security";
 const SCRAM = "SCRAM-SHA-256";
@@ -233,7 +234,7 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
     const config = parseProperties(readFileSync(join(kafka.dataDir, "broker-1.properties"), "utf8"));
     await kafka.stop();
 
-    writeFileSync(file("secret"), "the secret of this cluster");
+    writeFileSync(file("secret"), CLUSTER_SECRET);
     const own = { "cluster.id": "c", "vitrine.cluster.secret.file": file("secret"), "log.dirs": file("data") };
     const listeners = `${config.get("listeners")},HTTP://127.0.0.1:${ports.http}`;
     writeFileSync(file("broker.json"), JSON.stringify({ ...Object.fromEntries(config), ...own, listeners }));
@@ -318,7 +319,9 @@ describeWith(javaProgram("SecureProducers.java"), "TLS and SASL, compared with A
     await presented("dynamic");
     await renew("rewritten", 60);
     const seconds = (await presented("rewritten")).validToDate.getTime() / 1_000;
-    const get = async (path: string) => (await fetch(`http://127.0.0.1:${ports.http}${path}`)).text();
+    // The broker's clients authenticate, so its HTTP port serves only the cluster's processes.
+    const headers = { authorization: nodeAuthorization(CLUSTER_SECRET) };
+    const get = async (path: string) => (await fetch(`http://127.0.0.1:${ports.http}${path}`, { headers })).text();
     expect(await get("/metrics")).toContain(
       `vitrine_certificate_expiry_timestamp_seconds{listener="MUTUAL"} ${seconds}`,
     );
