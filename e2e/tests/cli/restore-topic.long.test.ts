@@ -216,7 +216,9 @@ describe("a backup of up", () => {
     expect((await site.read("aged", 0)).records).toHaveLength(20);
     expect((await target.json<{ config: object }>("/topics/aged")).config).toEqual({});
     await site.configure("aged", { "retention.ms": "1" });
-    await expect.poll(async () => (await site.read("aged", 0)).records, { timeout: 30_000 }).toEqual([]);
+    // A read would retry its offset without end if retention deleted the records in the middle of it.
+    await expect.poll(() => target.json("/topics/aged")).toMatchObject({ partitions: [{ log_start: 20 }] });
+    expect((await site.read("aged", 0)).records).toEqual([]);
   });
 
   test("BK10 a commit that was acknowledged before its marker was written is restored", async () => {
