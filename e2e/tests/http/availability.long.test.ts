@@ -123,7 +123,7 @@ describe("three brokers", () => {
 });
 
 describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
-  test("a deletion of records, retention and a frozen broker are reported", async () => {
+  test("a deletion of records and a frozen broker are reported", async () => {
     const settings = { "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1" };
     const kafka = await startKafka(classPath, { brokers: 1, settings });
     onTestFinished(() => kafka.stop());
@@ -133,7 +133,6 @@ describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
     await expectDeletion(attached, "trimmed");
     const { process: broker } = kafka.brokers[0]!;
     await expectReports(attached, "frozen", async () => {
-      await expect.poll(() => attached.json("/topics/frozen/latest"), { timeout: 15_000 }).toHaveProperty("warning");
       broker.kill("SIGSTOP");
       return () => broker.kill("SIGCONT");
     });

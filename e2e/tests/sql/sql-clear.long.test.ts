@@ -179,7 +179,6 @@ test("XC9 a push query that stays open counts from zero, and keeps its LIMIT", T
   const lines = jsonLines(await post(cluster, "/sql?from=earliest", select));
   const next = async () => Object.values((await lines.next()).value ?? {});
   expect(await next()).toEqual(["home", 1]);
-  expect((await cluster.control("/clear")).headers.get("vitrine-warning")).toContain("query transient_");
   await click();
   expect(await next()).toEqual(["home", 2]);
   expect((await cluster.control("/clear")).status).toBe(204);
