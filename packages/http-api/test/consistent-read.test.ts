@@ -1,6 +1,6 @@
 import type { ReadRecord } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { Producer } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { ApiKey, type ListOffsetsRequest } from "@vitrine/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { conditionalTopic, hashed, interceptNext, matching, NEW } from "./conditional-site.ts";
@@ -182,6 +182,34 @@ test("a record that is deleted after the lookup is looked up again", async () =>
   await t.put(1);
   interceptNext(site, "Fetch", (forward) => site.admin("DELETE", `/topics/${t.name}/records`).then(forward));
   expect(valuesOf(await read(t.name))).toEqual([]);
+});
+
+test.each(["vitrine", "attached"] as const)("%s: a key that is replaced during the read has a value", async (name) => {
+  CLUSTERS[name]();
+  const call = site.engine.call.bind(site.engine);
+  using spy = vi.spyOn(site.engine, "call");
+  // The race is tried before each of the read's requests.
+  for (let racedRequest = 0, hasRaced = true; hasRaced; racedRequest++) {
+    const t = await conditionalTopic(site);
+    await t.put(1);
+    let requests = 0;
+    hasRaced = false;
+    spy.mockImplementation(async (...request) => {
+      if (requests++ === racedRequest) {
+        hasRaced = true;
+        await t.put(2);
+        await new Admin(site.engine).deleteRecordsOfAll([{ topic: t.name, partition: HOME, offset: 1 }]);
+      }
+      return call(...request);
+    });
+    const state = await read(t.name).catch((error: Error) => {
+      // A scan notices the deletion itself, and asks for another request.
+      expect(error.message).toContain("deleted while they were read");
+      return read(t.name);
+    });
+    expect(valuesOf(state), `request ${racedRequest}`).toEqual([expect.any(Number)]);
+    spy.mockImplementation(call);
+  }
 });
 
 test.each([

@@ -39,12 +39,14 @@ export async function readConsistently(given: KeyRead): Promise<LatestState> {
   // Usually no transaction is open. The ordinary read is then complete, cheaper, and needs no replicas to be in sync.
   const ends = await highWatermarks(given);
   const stable = await given.readStable(given.topic);
-  if (ends.entries().every(([partition, end]) => (stable.positions.get(partition)?.offset ?? 0) >= end.offset))
-    return stable;
+  const isComplete = hasReached(stable, ends);
+  // A read up to offset 8 finds nothing if the key is written at 9 and compaction then removes its record at 7,
+  // although the key had a value all the time. So "no value" is certain only if nothing has been written since.
+  if (isComplete && (stable.records.length > 0 || hasReached(stable, await highWatermarks(given)))) return stable;
   const markerWait = new Backoff({ timeoutMs: MARKER_WAIT_MS, signal });
   const attempt = (isLast: boolean) => {
     const topic = engine.topicById(given.topic.topicId) ?? unknownTopic(engine, given.topic.name);
-    return readOnce({ ...given, topic }, isLast);
+    return (isComplete ? readFromLog : readOnce)({ ...given, topic }, isLast);
   };
   for (;;) {
     const isLast = markerWait.isExpired;
@@ -52,6 +54,10 @@ export async function readConsistently(given: KeyRead): Promise<LatestState> {
     if (state !== null) return state;
     await markerWait.wait();
   }
+}
+
+function hasReached({ positions }: LatestState, ends: Positions): boolean {
+  return ends.entries().every(([partition, end]) => (positions.get(partition)?.offset ?? 0) >= end.offset);
 }
 
 function highWatermarks({ engine, topic, partitions }: KeyRead): Promise<Positions> {
