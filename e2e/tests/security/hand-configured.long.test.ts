@@ -14,10 +14,11 @@ const SASL = {
   VITRINE_SET_LISTENER_SECURITY_PROTOCOL_MAP: "CLIENT:SASL_PLAINTEXT",
   VITRINE_SET_SASL_ENABLED_MECHANISMS: "SCRAM-SHA-256",
 };
+const BYPASS = { code: 1, stderr: expect.stringContaining("would serve the same topics without credentials") };
 
 /** Returns the function that stops it. */
-async function serve(command: string, port: number, env: Readonly<Record<string, string>>) {
-  const { child, finished, stderr } = start([command, "--config", `${command}.json`], { env });
+async function serve(command: string, port: number, env: Readonly<Record<string, string>>, ...args: string[]) {
+  const { child, finished, stderr } = start([command, "--config", `${command}.json`, ...args], { env });
   const stop = () => (child.kill("SIGTERM"), finished);
   onTestFinished(async () => {
     await stop();
@@ -46,7 +47,8 @@ test("a broker with SASL closes its HTTP port, keeps its variables, and needs th
   expect(await run(["broker", "--config", "broker.json"])).toMatchObject(rejected);
 
   await serve("broker", http, SASL);
-  const stopGateway = await serve("gateway", gateway, SASL);
+  expect(await run(["gateway", "--config", "gateway.json"], "", { env: SASL })).toMatchObject(BYPASS);
+  const stopGateway = await serve("gateway", gateway, SASL, "--insecure");
   const config = await (await fetch(`http://127.0.0.1:${gateway}/brokers/1/config`)).json();
   expect(config).toMatchObject({
     data: expect.arrayContaining([expect.objectContaining({ name: "log.retention.ms", value: "-1" })]),
@@ -55,8 +57,9 @@ test("a broker with SASL closes its HTTP port, keeps its variables, and needs th
   expect(await run(["gateway", "--config", "gateway.json"])).toMatchObject(rejected);
 }, 300_000);
 
-test("under up, the brokers' HTTP ports serve only the gateway", async () => {
-  await using cluster = await startCluster({ args: ["--brokers", "2"], env: SASL });
+test("under up, an open gateway needs --insecure, and the brokers' HTTP ports serve only that gateway", async () => {
+  expect(await run(["up", "--ephemeral", "--port", "0"], "", { env: SASL })).toMatchObject(BYPASS);
+  await using cluster = await startCluster({ args: ["--brokers", "2", "--insecure"], env: SASL });
   for (const { http } of cluster.ready.brokers) expect((await fetch(`${http}/topics`)).status).toBe(401);
   expect((await cluster.fetch("/topics/orders/values", { method: "POST", body: "hello" })).status).toBe(201);
   // The gateway reads these from the brokers' HTTP listeners.

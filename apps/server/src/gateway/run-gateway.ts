@@ -11,6 +11,7 @@ import { environmentSettings } from "../node/config.ts";
 import { reportReplacements, RESTART_COMMAND } from "../replaced-installation.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
+import { authenticationBypass } from "../secure/secure-settings.ts";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { openGatewayServices, planGateway, type RawGatewayOptions } from "./gateway-plan.ts";
 import { openGateway } from "./wire.ts";
@@ -24,12 +25,15 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const { start, url } = plan.value;
   // A gateway has no data directory, and reads variables only with a file.
   const stateDir = raw.config === undefined ? null : `${resolve(raw.config)}.state`;
-  const present = securityNamesIn(new Map(Object.entries(start.security ?? {})));
+  const security = new Map(Object.entries(start.security ?? {}));
+  const present = securityNamesIn(security);
   // The second is a host's directory, if `vitrine host` ran this gateway before.
   for (const dir of stateDir === null ? [] : [stateDir, dirname(stateDir)]) {
     const kept = checkRequiredSettings(dir, present);
     if (!kept.ok) return failCommand(kept.message);
   }
+  const bypass = raw.insecure ? null : authenticationBypass(security, "gateway");
+  if (bypass !== null) return failCommand(bypass);
   const { host, port } = start.options;
   const warn = (message: string) => process.stderr.write(`vitrine: ${message}\n`);
   reportReplacements(RESTART_COMMAND, warn);

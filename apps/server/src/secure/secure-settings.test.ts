@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseUpOptions } from "../up/up-options.ts";
-import { planSecureSettings, securesAnything } from "./secure-settings.ts";
+import { authenticationBypass, planSecureSettings, securesAnything } from "./secure-settings.ts";
 
 const MAP = "listener.security.protocol.map";
 const OWN = "PEER:SSL,VITRINE_INTERNAL:SSL,HTTP:SSL";
@@ -58,6 +58,21 @@ test("only TLS, authentication and ACLs count as security", () => {
   expect(securesAnything(propertiesOf({ listeners: "A://:1", [MAP]: "A:PLAINTEXT,SSL:SSL" }))).toBe(false);
   expect(securesAnything(propertiesOf({ listeners: "SASL_SSL://:1" }))).toBe(true);
   expect(securesAnything(propertiesOf({ [MAP]: "HTTP:SSL" }))).toBe(true);
+});
+
+test.each<[Record<string, string>, up: string | null, gateway: string | null]>([
+  [{}, null, null],
+  [{ [MAP]: "CLIENT:SASL_PLAINTEXT" }, "CLIENT", "CLIENT"],
+  [{ [MAP]: "CLIENT:SASL_SSL", "vitrine.http.authentication.enable": "true" }, null, null],
+  [{ listeners: "SASL_SSL://:1" }, "SASL_SSL", null],
+  [{ listeners: "A://:1,B://:2", [MAP]: "A:PLAINTEXT,B:SASL_SSL" }, "B", "B"],
+  [{ listeners: "A://:1", [MAP]: "A:PLAINTEXT,B:SASL_SSL" }, null, "B"],
+  [{ [MAP]: "CLIENT:SSL" }, null, null],
+  [{ [MAP]: "CLIENT:SSL", "listener.name.client.ssl.client.auth": "required" }, "CLIENT", "CLIENT"],
+  [{ [MAP]: "CLIENT:PLAINTEXT,PEER:SSL", "ssl.client.auth": "required" }, null, null],
+])("with %j, open HTTP would bypass listener %s of up and %s of a gateway", (settings, ...listeners) => {
+  const messages = (["up", "gateway"] as const).map((name) => authenticationBypass(propertiesOf(settings), name));
+  expect(messages.map((message) => message && /listener (\w+)/.exec(message)![1])).toEqual(listeners);
 });
 
 test("a public host needs --secure, a secured directory or --insecure, and the flags exclude each other", () => {

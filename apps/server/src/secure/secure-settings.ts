@@ -10,6 +10,7 @@ import {
 } from "@vitrine/core";
 import { ListenerSettingError, listenerSettings } from "../node/security/protocols.ts";
 import { readJwtSettings } from "../node/security/provider-settings.ts";
+import { variableOf } from "../node/setting-variables.ts";
 import { type Outcome, failure } from "../outcome.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
 
@@ -64,6 +65,27 @@ export function securesAnything(properties: Properties): boolean {
 
 export function hasSecuredListener(properties: Properties): boolean {
   return listenerNames(properties).some((name) => !isPlaintext(properties, name));
+}
+
+/**
+ * The reason to reject a start whose HTTP API would serve any caller the topics that Kafka clients must authenticate
+ * for; null if there is none. A separate gateway knows the brokers' listeners only from the protocol map.
+ */
+export function authenticationBypass(properties: Properties, command: "up" | "gateway"): string | null {
+  if (properties.get(HTTP_AUTHENTICATION)?.trim() === "true") return null;
+  const protocols = protocolsOf(properties);
+  const listener = (command === "up" ? listenerNames(properties) : [...protocols.keys()]).find((name) => {
+    const protocol = protocols.get(name) ?? name;
+    const clientAuth = listenerSettings(properties, name)("ssl.client.auth")?.trim().toLowerCase();
+    const needsCertificate = protocol === "SSL" && clientAuth === "required" && !OWN_LISTENERS.includes(name);
+    return needsCertificate || protocol === "SASL_SSL" || protocol === "SASL_PLAINTEXT";
+  });
+  if (listener === undefined) return null;
+  return (
+    `Clients of listener ${listener} must authenticate, but the HTTP API would serve the same topics without ` +
+    `credentials; ${command === "up" ? "add --secure, " : ""}set ${variableOf(HTTP_AUTHENTICATION)}=true, or add ` +
+    "--insecure to allow this."
+  );
 }
 
 export function isPlaintext(properties: Properties, listener: string): boolean {

@@ -6,10 +6,15 @@ import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import { isSettingVariable } from "../node/setting-variables.ts";
-import type { Outcome } from "../outcome.ts";
+import { failure, type Outcome } from "../outcome.ts";
 import type { ClusterSecurity, SecurityRequest } from "../secure/cluster-security.ts";
 import { checkRequiredSettings, securityNamesIn } from "../secure/required-settings.ts";
-import { planSecureSettings, securesAnything, securitySettingsIn } from "../secure/secure-settings.ts";
+import {
+  authenticationBypass,
+  planSecureSettings,
+  securesAnything,
+  securitySettingsIn,
+} from "../secure/secure-settings.ts";
 import type { Progress } from "./progress.ts";
 import type { UpOptions } from "./up-options.ts";
 
@@ -25,10 +30,12 @@ export interface NetworkPlan {
   openSecurity(): Promise<Outcome<ClusterSecurity | null>>;
 }
 
+/** In a container, the loopback ports are private to it, and other code decides whether to open them (CV8). */
 export async function planNetwork(
   options: UpOptions,
   directory: SecurityRequest["directory"],
   { warn }: Pick<Progress, "warn">,
+  { isContainer = false } = {},
 ): Promise<Outcome<NetworkPlan>> {
   const hasSettings = Object.keys(process.env).some(isSettingVariable);
   const config = hasSettings ? await import("../node/config.ts") : null;
@@ -42,6 +49,8 @@ export async function planNetwork(
   const secure = directory.cluster.isSecured ? planSecureSettings(given, worker.value) : null;
   if (secure?.ok === false) return secure;
   const properties = new Map([...given, ...Object.entries(secure?.value.settings ?? {})]);
+  const bypass = options.insecure || isContainer ? null : authenticationBypass(properties, "up");
+  if (bypass !== null) return failure(bypass);
   const listeners = await listenersFor(options, properties, brokerSlots(directory.cluster));
   if (!listeners.ok) return listeners;
   const isSecured = securesAnything(properties);

@@ -83,7 +83,7 @@ export async function up(
   const owned = await checkOwners(cluster.clusterId, nodesOf(directory.value.path, cluster));
   if (!owned.ok) return failAndRelease(owned.message);
   const memory = ephemeral || identity ? null : await openRunMemory(raw, directory.value, progress);
-  const network = await planNetwork(options, directory.value, progress);
+  const network = await planNetwork(options, directory.value, progress, { isContainer: identity !== undefined });
   if (!network.ok) return failAndRelease(network.message);
   const { listeners, requiredSettings } = network.value;
   const choose = () => portsFor(options, directory.value, inOneProcess, network.value, memory?.preferredPorts?.nodes);
