@@ -12,6 +12,7 @@ import { type RunningCluster, startCluster, waitFor } from "../../fixtures/clust
 import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
 import { installed } from "../../fixtures/manual/installed.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { gatewayPid } from "../../fixtures/system/process-memory.ts";
 import { startReverseProxy } from "../../fixtures/http/reverse-proxy.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "vitrine-cli-"));
@@ -267,6 +268,26 @@ describe.concurrent("consume", () => {
     expect(offset).toBeLessThanOrEqual(received);
     expect(offset).toBeGreaterThan(received - 20);
     expect(await groupOf("b")).toMatchObject({ state: "Empty", members: [] });
+  });
+
+  test("after the gateway has crashed, a member replaces its predecessor instead of waiting for it", async () => {
+    const env = { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" };
+    await using own = await startCluster({ args: ["--brokers", "1"], env });
+    const write = (body: string) => own.fetch("/topics/crash/values", { method: "POST", body }).then(({ ok }) => ok);
+    const names = async () =>
+      (await own.json<{ members: { instance_id: string | null }[] }>("/groups/c")).members.map((m) => m.instance_id);
+    await write("before");
+    const consumer = start(["consume", "crash", "-g", "c", "--from-beginning"], { env: { VITRINE_URL: own.url } });
+    await waitFor(() => consumer.stdout() === "before\n", { what: consumer.stderr });
+    const before = await names();
+    expect(before).toEqual([expect.any(String)]);
+    process.kill(gatewayPid(own), "SIGKILL");
+    await waitFor(() => write("after").catch(() => false), { what: "a new gateway", everyMs: 200 });
+    await waitFor(() => consumer.stdout().includes("after\n"), { what: consumer.stderr });
+    expect(await names()).toEqual(before);
+    consumer.child.kill("SIGINT");
+    await consumer.finished;
+    expect(await names()).toEqual([]);
   });
 });
 

@@ -1,5 +1,5 @@
 /** Reads a topic as a member of a consumer group. Commits only records that were written out, and always leaves. */
-import type { MemberRecordsReply, MemberReply } from "@vitrine/api";
+import type { MemberRecordsReply } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import { ApiError, groupPath, hasStatus, isTransient, retrying } from "@vitrine/app-server/cluster-api";
 import { EXIT } from "@vitrine/app-server/command-error";
@@ -30,6 +30,11 @@ class Member {
   readonly #plan: ReadPlan;
   readonly #group: string;
   readonly #from: string;
+  /**
+   * A member ends with the gateway that hosts it, but the group would wait 45 s for it after a restart. A join under
+   * the same name replaces it at once.
+   */
+  readonly #name = `consume-${crypto.randomUUID()}`;
   /** null while not in the group. */
   #path: string | null = null;
   /** The next offset to read, for each partition whose earlier records were all written out. */
@@ -106,14 +111,12 @@ class Member {
     await this.#leave();
   }
 
-  /** Not interruptible and without a wait: leaving requires the member's name from the response. */
+  /** Not interruptible and without a wait, so that a join cannot follow the request to leave. */
   async #join(): Promise<string> {
     const path = `${groupPath(this.#group)}/members`;
-    const { member } = await this.#plan.api.json<MemberReply>("POST", path, {
-      query: { wait: "0s" },
-      json: { topics: [this.#plan.topic], from: this.#from, max_poll_interval_ms: MAX_POLL_INTERVAL_MS },
-    });
-    return `${path}/${encodeURIComponent(member)}`;
+    const json = { topics: [this.#plan.topic], from: this.#from, max_poll_interval_ms: MAX_POLL_INTERVAL_MS };
+    await this.#plan.api.text("POST", path, { query: { wait: "0s" }, json: { ...json, member: this.#name } });
+    return `${path}/${this.#name}`;
   }
 
   #commit(evenIfUnchanged = false): Promise<ApiError | null> {
