@@ -4,8 +4,8 @@
  * at all, and the response may already be waiting in the socket.
  *
  * No platform has such a clock: `performance.now()` continues during SIGSTOP, and on some systems during a suspend. So
- * a pause is recognized as a long gap between two readings, and whoever waits must read the clock every second.
- * `runningDeadline` and `setRunningTimeout` do that for their callers.
+ * a pause is recognized as a long gap between two readings, and a caller that waits must read the clock every
+ * second. `runningDeadline` and `setRunningTimeout` do that for their callers.
  */
 
 const TICK_MS = 1_000;

@@ -1,14 +1,15 @@
 /**
  * Waits for a metadata change, and requests the refresh that reveals it. APIs use it to read their own writes.
  */
+import { setRunningTimeout } from "@vitrine/core/running-time";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** How often a wait repeats its refresh request. The engine coalesces the requests and backs off. */
 const REFRESH_INTERVAL_MS = 50;
 
 /**
- * Resolves true once `holds()` does, false at the deadline (milliseconds of performance.now()). `topics` are those that
- * the condition depends on; without them, all tracked topics are refreshed.
+ * Resolves true once `holds()` does, false at the deadline (milliseconds of performance.now()), which a pause of the
+ * process postpones. `topics` are those that the condition depends on; without them, all tracked topics are refreshed.
  */
 export function untilMetadata(
   engine: Engine,
@@ -19,12 +20,12 @@ export function untilMetadata(
   if (holds()) return Promise.resolve(true);
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const finish = (held: boolean) => {
-    clearTimeout(timer);
+    cancelTimer();
     clearInterval(refresher);
     stop();
     resolve(held);
   };
-  const timer = setTimeout(() => finish(holds()), Math.max(0, deadline - performance.now()));
+  const cancelTimer = setRunningTimeout(() => finish(holds()), Math.max(0, deadline - performance.now()));
   const stop = engine.onMetadata(() => {
     if (holds()) finish(true);
   });

@@ -2,6 +2,7 @@
  * Resolves "earliest", "the last ten", "since 15m" or a cursor to one offset per partition, querying leaders if needed.
  */
 import { type ErrorName, isInTopic, type Position } from "@vitrine/core";
+import { runningDeadline, runningMs } from "@vitrine/core/running-time";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { sleep } from "../backoff.ts";
 import { fail } from "../failure.ts";
@@ -34,7 +35,7 @@ interface StartQuery {
   readonly partitions: readonly number[];
   readonly start: TailStart;
   readonly isolation: "committed" | "uncommitted";
-  /** The `performance.now()` at which retries end. */
+  /** The `performance.now()` at which retries end. A pause of the process postpones it. */
   readonly deadline: number;
 }
 
@@ -110,7 +111,8 @@ async function listWithRetries(
   query: Omit<StartQuery, "start"> & { readonly asReplica?: boolean },
   timestamp: number,
 ): Promise<Map<number, number>> {
-  const { isolation, deadline, asReplica = false } = query;
+  const { isolation, asReplica = false } = query;
+  const endMs = runningDeadline(query.deadline - performance.now());
   const offsets = new Map<number, number>();
   for (let pending = query.partitions; pending.length > 0;) {
     const topic = engine.topicById(query.topic.topicId) ?? query.topic;
@@ -121,18 +123,18 @@ async function listWithRetries(
     const stopMetadata = engine.onMetadata(() => {
       if (partitions.some((partition) => hasNewLeader(engine, topic, partition))) abandon.abort();
     });
-    const timeoutMs = Math.max(50, Math.ceil(deadline - performance.now()));
+    const timeoutMs = Math.max(50, Math.ceil(endMs - runningMs()));
     const listed = await listOffsets(engine, topic, { partitions, timestamp, isolation, asReplica, timeoutMs, signal });
     stopMetadata();
     for (const [partition, { error, offset }] of listed) {
       const isRetriable = RETRIABLE.has(error) || (error === "timeout" && signal.aborted);
       if (error === "NONE") offsets.set(partition, offset);
-      else if (!isRetriable || performance.now() >= deadline) fail(unreadable(engine, topic.name, partition, error));
+      else if (!isRetriable || runningMs() >= endMs) fail(unreadable(engine, topic.name, partition, error));
     }
     pending = partitions.filter((partition) => !offsets.has(partition));
     if (pending.length === 0) break;
     engine.refreshMetadata?.([topic.name], "retry");
-    await sleep(Math.min(RETRY_MS, deadline - performance.now()), undefined, engine);
+    await sleep(Math.min(RETRY_MS, endMs - runningMs()), undefined, engine);
   }
   return offsets;
 }

@@ -2,6 +2,7 @@
  * One delivery in a worker: runs the handler, extends the lock meanwhile, and acknowledges the outcome (WK2 to WK5).
  */
 import { type Acknowledgement, type AcknowledgementResult, httpProblem, type Problem } from "@vitrine/api";
+import { runningMs, setRunningTimeout } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import { definedFields } from "../defined-fields.ts";
 import { ProblemError } from "../problem-error.ts";
@@ -76,13 +77,13 @@ export class JobRun<Value> {
         this.#stopWaiting();
       };
       const timeOut = () => {
-        timer = setTimeout(giveUp, HUNG_AFTER_MS);
+        cancelTimer = setRunningTimeout(giveUp, HUNG_AFTER_MS);
         const error = new DOMException(`the job did not end within jobTimeoutMs (${jobTimeoutMs})`, "TimeoutError");
         this.#interrupt(error, actionFor(error));
       };
-      let timer = jobTimeoutMs === undefined ? undefined : setTimeout(timeOut, jobTimeoutMs);
+      let cancelTimer = jobTimeoutMs === undefined ? undefined : setRunningTimeout(timeOut, jobTimeoutMs);
       await Promise.race([handled, abandoned]);
-      clearTimeout(timer);
+      cancelTimer?.();
     }
     await this.#acknowledged;
   }
@@ -154,6 +155,7 @@ export class JobRun<Value> {
     }
   }
 
+  /** A pause of this process counts here, because the lock expires on the server meanwhile. */
   #watchLock(lockMs: number): void {
     clearTimeout(this.#lockTimer);
     clearTimeout(this.#extendTimer);
@@ -183,7 +185,8 @@ export class JobRun<Value> {
   }
 
   async #send(action: Action, ended: AbortController, retryMs = Infinity): Promise<AcknowledgementResult> {
-    const deadline = performance.now() + retryMs;
+    // The pauses between attempts keep the clock going. `RetryPeriod` would leave a timer after a stop (WK7).
+    const endMs = runningMs() + retryMs;
     const backoff = new Backoff(Math.random);
     for (;;)
       try {
@@ -191,7 +194,7 @@ export class JobRun<Value> {
         if (result.ok) return result;
         throw new ProblemError(result.problem as Problem);
       } catch (error) {
-        const mayRetry = isTransient(error) && performance.now() < deadline;
+        const mayRetry = isTransient(error) && runningMs() < endMs;
         if (!mayRetry || !(await pause(backoff.nextMs(), ended.signal))) throw error;
       }
   }

@@ -1,4 +1,5 @@
 /** Finds the topic that a queue reads, for `add` (WK14). */
+import { RetryPeriod } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
 import type { HttpQueue } from "./http-queue.ts";
@@ -38,12 +39,12 @@ async function lookUp(http: HttpQueue): Promise<string> {
 
 async function withRetries(attempt: () => Promise<string>): Promise<string> {
   const backoff = new Backoff(Math.random);
-  for (let deadlineMs: number | undefined; ;)
+  const period = new RetryPeriod(RESPONSE_MS);
+  for (;;)
     try {
       return await attempt();
     } catch (error) {
-      deadlineMs ??= performance.now() + RESPONSE_MS;
-      if (!isTransient(error) || error.problem.status === 404 || performance.now() >= deadlineMs) throw error;
+      if (!isTransient(error) || error.problem.status === 404 || !period.allowsRetry()) throw error;
       await pause(backoff.nextMs(), new AbortController().signal);
     }
 }

@@ -1,4 +1,5 @@
 /** Which errors a worker retries, and how it waits (WK5). */
+import { setRunningTimeout } from "@vitrine/core/running-time";
 import { ProblemError } from "../problem-error.ts";
 
 /** Repeating a queue request is safe even if the first one was applied. */
@@ -19,11 +20,11 @@ export function pause(delayMs: number, signal: AbortSignal): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {
     const end = () => {
-      clearTimeout(timer);
+      cancelTimer();
       signal.removeEventListener("abort", end);
       resolve(!signal.aborted);
     };
-    const timer = setTimeout(end, delayMs);
+    const cancelTimer = setRunningTimeout(end, delayMs);
     signal.addEventListener("abort", end);
   });
 }

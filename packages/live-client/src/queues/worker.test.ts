@@ -1,6 +1,7 @@
 /** The worker on a virtual clock. The test responds to each request; `e2e/tests/queues` uses real clusters. */
 import { type Acknowledgement, type AcknowledgementResult, httpProblem } from "@vitrine/api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { skippableClock } from "../../test/scripted-network.ts";
 import { noResponse, ProblemError } from "../problem-error.ts";
 import { RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
@@ -146,6 +147,21 @@ test("WK3 a job that exceeds jobTimeoutMs is aborted and released", async () => 
   expect(s.handlers[0]!.job.signal.reason).toMatchObject({ name: "TimeoutError" });
   await s.finish(0);
   expect(s.sent).toMatchObject([{ action: "extend" }, { action: "release", reason: expect.stringContaining("15000") }]);
+});
+
+test("WK3 a pause of the process uses up neither jobTimeoutMs nor the retries of an accept", async () => {
+  const skip = skippableClock();
+  const s = await new Scenario({ jobTimeoutMs: 15_000 }).deliver("a");
+  skip(3_600_000);
+  await tick(5_000);
+  const { respond } = s;
+  s.respond = () => Promise.reject(DISCONNECTED);
+  await s.finish(0);
+  skip(3_600_000);
+  await tick(5_000);
+  s.respond = respond;
+  await tick(30_000);
+  expect([s.accepted, s.errors]).toEqual([["a"], []]);
 });
 
 test.each([
