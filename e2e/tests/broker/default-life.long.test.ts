@@ -48,7 +48,6 @@ class Life {
     await this.#start(["--brokers", "1"]);
     await createTopic(this.#cluster, "events");
     await createTopic(this.#cluster, "canary", { config: { "retention.ms": "1" } });
-    await createTopic(this.#cluster, "state", { config: { "cleanup.policy": "compact" } });
     await this.#queue.create();
   }
 
