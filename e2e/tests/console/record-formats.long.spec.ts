@@ -1,3 +1,4 @@
+import { Kafka, logLevel, Partitioners } from "kafkajs";
 import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
 
@@ -109,7 +110,12 @@ test("binary headers are readable", async ({ ui }) => {
 test("PB78 a topic's page explains that its records with timestamps in seconds are gone", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "seconds");
-  await cluster.json("/topics/seconds/records", json("POST", { timestamp: 1_700_000_000, value: 1 }));
+  // Only a Kafka client's records expire by their timestamps.
+  const kafka = new Kafka({ brokers: [cluster.bootstrapServers], logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  await producer.connect();
+  await producer.send({ topic: "seconds", messages: [{ timestamp: "1700000000", value: "1" }] });
+  await producer.disconnect();
   // Retention would take up to a minute.
   await cluster.json("/topics/seconds/records", { method: "DELETE" });
   await ui.open("/topics/seconds?tab=messages");
