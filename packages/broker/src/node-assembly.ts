@@ -24,6 +24,7 @@ import { TOPICS_KEY } from "./handlers/03-metadata.ts";
 import { recheckFetches } from "./handlers/fetch-access.ts";
 import { IsrChannel } from "./replicas/isr-channel.ts";
 import { Lifecycle } from "./controller/lifecycle.ts";
+import { HiddenValues } from "./log/hidden-values.ts";
 import { LogCleaner } from "./log/log-cleaner.ts";
 import { LineageGuard } from "./quorum/lineage-guard.ts";
 import { MetadataLog } from "./quorum/metadata-log.ts";
@@ -193,6 +194,7 @@ export class NodeAssembly {
       parts.purgeLimits,
       parts.compactionRequests,
       parts.shares.retention,
+      new HiddenValues(parts.calls, image),
     );
     const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
     this.discards = new DiscardReporter(runtime, parts.channel, brokerEpoch);

@@ -85,6 +85,7 @@ export class TestClient {
       readonly acks?: number;
       readonly apiVersion?: number;
       readonly to?: NodeId;
+      readonly partition?: number;
     } = {},
   ): { error: string; offset: number } & ProduceResponsePartitionProduceResponse {
     const records = batch instanceof Uint8Array ? batch : buildBatch(batch, options);
@@ -92,9 +93,9 @@ export class TestClient {
       transactionalId: options.transactionalId ?? null,
       acks: options.acks ?? -1,
       timeoutMs: 2_000,
-      topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],
+      topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index: options.partition ?? 0, records }] }],
     });
-    const to = options.to ?? this.leaderOf(name);
+    const to = options.to ?? this.leaderOf(name, options.partition);
     const { responses } = this.call(to, ApiKey.Produce, options.apiVersion ?? 9, request);
     const data = responses[0]!.partitionResponses[0]!;
     return { ...data, error: errorFromCode(data.errorCode).name, offset: data.baseOffset };

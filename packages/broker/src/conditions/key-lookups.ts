@@ -72,6 +72,7 @@ export class KeyLookups {
     const create = () =>
       new LatestRecords(this.#runtime, partition.log, !entry.isTooLarge, () => this.#serve(role, entry));
     for (const lookup of lookups) {
+      if (entry.records?.isOutdatedFor(lookup.keys)) this.#drop(entry);
       const result = isLeader ? (entry.records ??= create()).statesOf(lookup.keys) : LEADERSHIP_MOVED;
       if (result === null) continue;
       waiting.delete(lookup);

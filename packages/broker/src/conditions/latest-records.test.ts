@@ -55,6 +55,7 @@ function begin(mayLoad = true, host = new LogHost()) {
   const table = () => (records?.isUsable() ? records : (records = new LatestRecords(runtime, log, mayLoad, () => {})));
   const find = (...keys: string[]) => {
     for (let turn = 0; turn < 10_000; turn++, host.settle()) {
+      if (records?.isOutdatedFor(keys.map(keyOf))) records = undefined;
       const states = table().statesOf(keys.map(keyOf));
       if (states !== null) return states;
     }
@@ -131,7 +132,19 @@ test.each([true, false])("a purged tombstone leaves no value; read before: %s (C
   log.markPurged(2);
   commit();
   expect(find("a", "b")).toMatchObject([null, { offset: 2 }]);
-  expect(table() === before).toBe(wasRead);
+  expect(table()).not.toBe(before);
+});
+
+test("a tombstone that remains below the purged offset is reported (CW10, PG6)", () => {
+  const { log, write, commit, find } = begin();
+  write(["a"], null);
+  write(["b"], null);
+  find("a", "b");
+  commit();
+  log.replace(Offset(1), Offset(2), []);
+  log.markPurged(2);
+  commit();
+  expect(find("a", "b")).toMatchObject([{ offset: 0, isTombstone: true }, null]);
 });
 
 test("only keys written after damaged offsets have a result, until the repair (CW10, CW11)", () => {

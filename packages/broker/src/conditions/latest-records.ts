@@ -50,6 +50,7 @@ export class LatestRecords {
   readonly #running = new Set<"follow" | "search" | "load">();
   readonly #unread: { from: number; readonly upTo: number };
   readonly #rewrites: number;
+  readonly #firstCompactionMark: number;
   #compactionMark: number;
   #floor: number;
   #mayLoad: boolean;
@@ -65,7 +66,7 @@ export class LatestRecords {
     this.#floor = Math.max(log.lastStableOffset, log.logStartOffset);
     this.#unread = { from: this.#floor, upTo: Infinity };
     this.#rewrites = log.rewrites;
-    this.#compactionMark = log.cleanings + log.purgedTo;
+    this.#compactionMark = this.#firstCompactionMark = log.cleanings + log.purgedTo;
   }
 
   get keyCount(): number {
@@ -86,6 +87,19 @@ export class LatestRecords {
     this.#compactionMark = cleanings + purgedTo;
     if (isPurged || isBehind || rewrites !== this.#rewrites) this.close();
     return !this.#isClosed;
+  }
+
+  /**
+   * Whether a compaction may have purged the tombstone of one of these keys since the table read it. The purged offset
+   * does not tell, because a tombstone that hides another partition's value stays below it (PG6).
+   */
+  isOutdatedFor(keys: readonly Key[]): boolean {
+    const { cleanings, purgedTo } = this.#log;
+    if (this.#firstCompactionMark === cleanings + purgedTo) return false;
+    return keys.some(({ digest }) => {
+      const record = this.#table.get(digest);
+      return record?.isTombstone === true && record.offset < purgedTo;
+    });
   }
 
   /** The states at the log's end. Null while the log is being read. */
@@ -126,13 +140,13 @@ export class LatestRecords {
   }
 
   #stateOf(digest: string): KeyState {
-    const { logStartOffset, purgedTo, epochs } = this.#log;
+    const { logStartOffset, epochs } = this.#log;
     const record = this.#table.get(digest);
     for (const table of this.#undecided.values())
       if (this.#offsetOf(digest, table) >= Math.max(record?.offset ?? 0, logStartOffset)) return "transaction";
     if (record === null) return null;
     const { offset, timestampMs, isTombstone } = record;
-    if (offset < logStartOffset || (isTombstone && offset < purgedTo)) return null;
+    if (offset < logStartOffset) return null;
     return { offset, leaderEpoch: epochs.epochAt(offset), timestampMs, isTombstone };
   }
 

@@ -172,7 +172,7 @@ export class CompactionRequests {
     let counts: CompactionCounts | null = null;
     const onStep = (step: CleanStep) => {
       request.readBytes += step.readBytes;
-      if (step.kind === "mapped") return;
+      if (step.kind !== "filtered") return;
       counts = step.counts;
       task.recordsRemoved = removedBefore + counts.recordsRemoved;
       task.bytesRemoved += step.readBytes - step.keptBytes;

@@ -37,9 +37,16 @@ function setUp(settings: Settings = {}, topicName = "t") {
   const runtime = host.runtime({ clean });
   const limits = new PurgeLimits(runtime, host.partitions, () => host.image);
   const requested = new CompactionRequests(runtime, host.partitions, () => host.image);
-  const cleaner = new LogCleaner(runtime, host.partitions, limits, requested, {
-    limit: (_, upTo, onLimit) => onLimit(upTo, ""),
-  });
+  const cleaner = new LogCleaner(
+    runtime,
+    host.partitions,
+    limits,
+    requested,
+    {
+      limit: (_, upTo, onLimit) => onLimit(upTo, ""),
+    },
+    { mayExistIn: () => false, check: () => {} },
+  );
   /** Returns the ranges that the turn surveyed. */
   const tick = (afterMs = 0) => {
     host.nowMs += afterMs;

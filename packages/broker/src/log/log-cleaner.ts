@@ -11,6 +11,7 @@ import {
   cleanBytesOf,
   type CleanStep,
   type CompactionPlan,
+  type ExpiredTombstone,
   FREE_BYTES_TO_COMPACT,
   KEY_SLOT_BYTES,
   type LogKey,
@@ -21,6 +22,7 @@ import type { Partition } from "@vitrine/replication";
 import type { CompactionRequests, RequestedRun } from "./compaction-requests.ts";
 import { CompactionStats } from "./compaction-stats.ts";
 import { DirtyRanges } from "./dirty-ranges.ts";
+import type { HiddenValues } from "./hidden-values.ts";
 import { cleanedOffsetOf, type PurgeLimits, stableEndOf } from "./purge-limits.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanResult, Runtime } from "../runtime/runtime.ts";
@@ -45,6 +47,7 @@ interface Run {
   readonly startedMs: number;
   from: Offset;
   changed: boolean;
+  keepsTombstones: boolean;
   readBytes: number;
   keptBytes: number;
   /** The monotonic time until which `log.cleaner.io.max.bytes.per.second` pauses the run; null during a step. */
@@ -77,6 +80,7 @@ export class LogCleaner {
   readonly #purgeLimits: PurgeLimits;
   readonly #requests: CompactionRequests;
   readonly #holds: Pick<RetentionHolds, "limit">;
+  readonly #hiddenValues: Pick<HiddenValues, "mayExistIn" | "check">;
   /** Where a queue last stopped a compaction (SH52). Without this, every scan would choose the same log again. */
   readonly #heldFrom = new WeakMap<Partition, number>();
   readonly #dirty: DirtyRanges;
@@ -96,7 +100,9 @@ export class LogCleaner {
     purgeLimits: PurgeLimits,
     requests: CompactionRequests,
     holds: Pick<RetentionHolds, "limit">,
+    hiddenValues: Pick<HiddenValues, "mayExistIn" | "check">,
   ) {
+    this.#hiddenValues = hiddenValues;
     this.#holds = holds;
     this.#requests = requests;
     this.#dirty = new DirtyRanges(runtime);
@@ -260,6 +266,7 @@ export class LogCleaner {
       // New delete horizons must also be correct if a later clock turns out to be the right one.
       deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + Math.max(0, clockGuard.stampMs() - expiryMs),
       purgeLimit: Offset(0),
+      needsApproval: this.#hiddenValues.mayExistIn(partition),
       newestTimestampMs: minLagMs > 0 ? expiryMs - minLagMs : undefined,
       logStartOffset: log.logStartOffset,
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
@@ -275,6 +282,7 @@ export class LogCleaner {
       startedMs: this.#runtime.nowMs,
       from: log.logStartOffset,
       changed: false,
+      keepsTombstones: false,
       readBytes: 0,
       keptBytes: 0,
       resumeAtMs: null,
@@ -293,10 +301,10 @@ export class LogCleaner {
     });
   }
 
-  #step(run: Run): void {
+  #step(run: Run, approved?: readonly number[]): void {
     run.resumeAtMs = null;
     const { log, number, plan, from } = run;
-    this.#runtime.clean(log, { run: number, plan, from }, (result) => {
+    this.#runtime.clean(log, { run: number, plan, from, approved }, (result) => {
       if (this.#run === run) this.#onStep(run, result);
     });
   }
@@ -309,6 +317,7 @@ export class LogCleaner {
     this.#requests.countCleanerStep();
     run.requested?.onStep(step);
     if (step.kind === "mapped") return this.#resume(run, step.readBytes);
+    if (step.kind === "expired") return this.#approve(run, step.tombstones);
     run.readBytes += step.readBytes;
     run.keptBytes += step.keptBytes;
     run.from = step.upTo;
@@ -321,6 +330,17 @@ export class LogCleaner {
     const moved = step.readBytes + (step.batches ? step.keptBytes : 0);
     if (!step.batches) return this.#resume(run, moved);
     this.#whenCommitted(run, () => this.#resume(run, moved));
+  }
+
+  /** PG6. After one failed check the run keeps its other tombstones too, so that it waits for a frozen leader once. */
+  #approve(run: Run, tombstones: readonly ExpiredTombstone[]): void {
+    if (run.keepsTombstones) return this.#step(run, []);
+    this.#hiddenValues.check(run.partition, tombstones, (approved) => {
+      const interruption = this.#interruptionOf(run);
+      if (interruption !== null) return this.#end(run, interruption);
+      run.keepsTombstones = approved === null;
+      this.#step(run, approved ?? []);
+    });
   }
 
   /** Runs the next step, after the delay that `log.cleaner.io.max.bytes.per.second` requires. */

@@ -1,7 +1,7 @@
 export { abortedAfter, abortedAmong, abortedIn } from "./producers/aborted-transactions.ts";
 export * from "./compaction/cleanable.ts";
 export * from "./compaction/cleaning-run.ts";
-export type { CompactionCounts, CompactionPlan } from "./compaction/compaction.ts";
+export type { CompactionCounts, CompactionPlan, ExpiredTombstone } from "./compaction/compaction.ts";
 export * from "./store/disk-space.ts";
 export * from "./store/epoch-cache.ts";
 export * from "./store/index-timestamp.ts";

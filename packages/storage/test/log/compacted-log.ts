@@ -86,7 +86,7 @@ export class TestLog {
       const result = this.#query((id) => log.clean(id, { run, plan: whole, from }));
       if (result.type !== "cleaned") throw new Error(`unexpected ${JSON.stringify(result)}`);
       const { step } = result;
-      if (step.kind === "mapped") continue;
+      if (step.kind !== "filtered") continue;
       if (step.batches) log.replace(step.from, step.upTo, step.batches);
       from = step.upTo;
       pieces += step.batches ? 1 : 0;

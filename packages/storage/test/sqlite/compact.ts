@@ -18,7 +18,7 @@ export async function compact(store: TestStore, log: PartitionLog, upTo: number,
     const result = await store.query((id) => log.clean(id, { run, plan, from }));
     if (result.type !== "cleaned") throw new Error(JSON.stringify(result));
     const { step } = result;
-    if (step.kind === "mapped") continue;
+    if (step.kind !== "filtered") continue;
     if (step.batches) log.replace(step.from, step.upTo, step.batches);
     if (step.upTo >= step.end) log.setCleanedTo(step.end, true);
     await store.commit();

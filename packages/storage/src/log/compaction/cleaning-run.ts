@@ -4,7 +4,13 @@
  */
 import { Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch } from "../types.ts";
-import { Compaction, type CompactionCounts, type CompactionPlan, type RecordFormat } from "./compaction.ts";
+import {
+  Compaction,
+  type CompactionCounts,
+  type CompactionPlan,
+  type ExpiredTombstone,
+  type RecordFormat,
+} from "./compaction.ts";
 
 /**
  * Maximum bytes per step, unless one batch is larger. Each step is installed in one transaction, which delays
@@ -23,6 +29,8 @@ export interface CleanRequest {
   readonly plan: CompactionPlan;
   /** Where filtering continues: the log start at first, then the end of the previous step. */
   readonly from: Offset;
+  /** Repeats a step that was `expired`, with the offsets of the tombstones that may be purged (L141). */
+  readonly approved?: readonly number[] | undefined;
 }
 
 /** The data that a compaction reads. */
@@ -45,6 +53,8 @@ export type CleanError = "CORRUPT_MESSAGE" | "INVALID_RECORD" | "KAFKA_STORAGE_E
 export type CleanStep =
   /** Keys were added to the map; nothing changes yet. */
   | { readonly kind: "mapped"; readonly readBytes: number }
+  /** The step would purge these tombstones, and waits for their approval; nothing changes yet. */
+  | { readonly kind: "expired"; readonly readBytes: number; readonly tombstones: readonly ExpiredTombstone[] }
   | {
       readonly kind: "filtered";
       /** The batches whose last offset is in [from, upTo) were filtered. */
@@ -61,6 +71,11 @@ export type CleanStep =
       readonly counts: CompactionCounts;
     };
 
+interface StepOptions extends Pick<CleanRequest, "approved"> {
+  /** Also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
+  readonly rewritesAll?: boolean;
+}
+
 export class CleaningRun {
   readonly #plan: CompactionPlan;
   readonly #compaction: Compaction;
@@ -75,9 +90,8 @@ export class CleaningRun {
     this.#mapFrom = plan.dirtyFrom;
   }
 
-  /** `rewritesAll` also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
-  step(from: Offset, source: CleaningSource, { rewritesAll = false } = {}): CleanStep {
-    return this.#mapFrom === null ? this.#filter(from, source, rewritesAll) : this.#mapKeys(this.#mapFrom, source);
+  step(from: Offset, source: CleaningSource, options: StepOptions = {}): CleanStep {
+    return this.#mapFrom === null ? this.#filter(from, source, options) : this.#mapKeys(this.#mapFrom, source);
   }
 
   #mapKeys(from: Offset, source: CleaningSource): CleanStep {
@@ -97,9 +111,12 @@ export class CleaningRun {
     return { kind: "mapped", readBytes };
   }
 
-  #filter(from: Offset, source: CleaningSource, rewritesAll: boolean): CleanStep {
+  #filter(from: Offset, source: CleaningSource, { approved, rewritesAll = false }: StepOptions): CleanStep {
     const { end } = this.#compaction;
     const batches = source.batches(from, end, STEP_BYTES, STEP_BATCHES);
+    const tombstones = approved ? [] : batches.flatMap((batch) => this.#compaction.awaitingApproval(batch));
+    if (tombstones.length > 0) return { kind: "expired", readBytes: 0, tombstones };
+    const approvedOffsets = new Set(approved);
     const aborted = abortedAround(batches, source);
     const last = batches.at(-1);
     const survivors: Batch[] = [];
@@ -108,7 +125,7 @@ export class CleaningRun {
     let keptBytes = 0;
     for (const batch of batches) {
       readBytes += batch.bytes.byteLength;
-      const result = this.#compaction.filter(batch, aborted);
+      const result = this.#compaction.filter(batch, aborted, approvedOffsets);
       if (result !== "unchanged") isChanged = true;
       if (result === "removed") continue;
       const survivor = result === "unchanged" ? batch : this.#changed(batch, result);

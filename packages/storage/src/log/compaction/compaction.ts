@@ -55,6 +55,8 @@ export interface CompactionPlan {
   readonly deleteRetentionMs: number;
   /** Tombstones and markers at or above this offset stay even if they have expired: a replica may need them. */
   readonly purgeLimit: Offset;
+  /** A tombstone is purged only after the caller has approved it, because it may hide a value elsewhere (L141). */
+  readonly needsApproval?: boolean;
   /** The run ends before the first dirty batch with a later timestamp. Absent: the age of a batch does not matter. */
   readonly newestTimestampMs?: number | undefined;
   /** The first batch may have records below the log start offset. No reader sees them, so they are not counted. */
@@ -70,6 +72,12 @@ function lastOffsetOf({ producerEpoch, batches, markers }: ProducerEntry): Offse
   const batch = batches.at(-1);
   const marker = batch?.producerEpoch === producerEpoch ? undefined : markers.at(-1);
   return marker?.offset ?? batch?.lastOffset;
+}
+
+/** A tombstone that the run would purge. */
+export interface ExpiredTombstone {
+  readonly offset: number;
+  readonly key: Uint8Array;
 }
 
 /** The result of filtering a batch: unchanged, removed, or replaced with these bytes. */
@@ -164,8 +172,23 @@ export class Compaction {
     this.#mappedTo = this.#plan.upTo;
   }
 
-  /** Filters a batch below `end`. */
-  filter(batch: Batch, aborted: readonly AbortedTransaction[]): FilterResult {
+  /** The batch's tombstones that need an approval to be purged. It changes nothing. */
+  awaitingApproval({ meta, bytes }: Batch): ExpiredTombstone[] {
+    if (meta.isControl || meta.recordCount === 0 || !this.#needsApproval(meta)) return [];
+    return this.#format.open(bytes).records.flatMap(({ offset, key, hasValue }) => {
+      if (hasValue || key === null || this.#newest.get(this.#format.digest(key)) > offset) return [];
+      // A copy, because a view would take the whole batch to another thread.
+      return { offset, key: new Uint8Array(key) };
+    });
+  }
+
+  #needsApproval({ attributes, baseTimestampMs: horizonMs, lastOffset }: BatchMetadata): boolean {
+    const { needsApproval = false, nowMs, purgeLimit } = this.#plan;
+    return needsApproval && (attributes & DELETE_HORIZON) !== 0 && horizonMs <= nowMs && lastOffset < purgeLimit;
+  }
+
+  /** Filters a batch below `end`. `approved` has the offsets of the tombstones that may be purged. */
+  filter(batch: Batch, aborted: readonly AbortedTransaction[], approved?: ReadonlySet<number>): FilterResult {
     const { meta, bytes } = batch;
     if (meta.leaderEpoch > this.#leaderEpoch.epoch)
       this.#leaderEpoch = { epoch: meta.leaderEpoch, startOffset: meta.baseOffset };
@@ -188,7 +211,8 @@ export class Compaction {
       }
       if (this.#newest.get(this.#format.digest(record.key)) > record.offset) continue;
       if (!record.hasValue) {
-        if (horizonMs !== null && this.#purges(meta)) continue;
+        const isWithheld = this.#needsApproval(meta) && approved?.has(record.offset) !== true;
+        if (horizonMs !== null && !isWithheld && this.#purges(meta)) continue;
         const isUnexpired = horizonMs === null || horizonMs > this.#plan.nowMs;
         if (isUnexpired && record.offset >= (this.#plan.logStartOffset ?? 0)) this.#unexpiredTombstones++;
         hasTombstones = true;

@@ -43,7 +43,7 @@ export class MemoryCleaner {
   }
 
   /** Computes the next step from the currently stored batches. A removed log is empty. */
-  step(id: number, log: CleanableLog = EMPTY, { run: number, plan, from }: CleanRequest): DiskReport {
+  step(id: number, log: CleanableLog = EMPTY, { run: number, plan, from, approved }: CleanRequest): DiskReport {
     if (!this.#format)
       return { type: "clean-failed", id, error: "KAFKA_STORAGE_ERROR", reason: "this disk cannot decode records" };
     if (this.#run?.number !== number) this.#run = { number, run: new CleaningRun(plan, this.#format) };
@@ -61,7 +61,7 @@ export class MemoryCleaner {
         return found;
       };
       const aborted = (start: Offset, end: Offset) => abortedIn(log.aborted, start, end);
-      const step = this.#run.run.step(from, { batches: read, aborted });
+      const step = this.#run.run.step(from, { batches: read, aborted }, { approved });
       return { type: "cleaned", id, step };
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);

@@ -102,7 +102,7 @@ function survey({ partitionId, extents, spec }: SurveyMessage): Survey {
   return splitter.result();
 }
 
-function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanStep {
+function clean({ partitionId, extents, run, plan, from, approved }: CleanMessage): CleanStep {
   if (current?.number !== run) {
     if (!plan) throw new Error("this step belongs to a compaction run that no longer exists");
     current = { number: run, run: new CleaningRun(plan, { ...recordFormat, open: openStored }) };
@@ -125,7 +125,7 @@ function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanSt
   const step = current.run.step(
     Offset(from),
     { batches: read, aborted },
-    { rewritesAll: extents.length > EXTENTS_MAX },
+    { approved, rewritesAll: extents.length > EXTENTS_MAX },
   );
   if (step.kind === "filtered" && step.upTo >= step.end) current = null;
   return step;
@@ -133,7 +133,7 @@ function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanSt
 
 /** Batches are sent as bytes in shared memory, together with their indexed timestamps. */
 function stepResponse(id: number, step: CleanStep): FromReader {
-  if (step.kind === "mapped" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
+  if (step.kind !== "filtered" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
   const { memory, ends } = inSharedMemory(step.batches.map(({ bytes }) => bytes));
   garbage.record(memory.byteLength);
   const timesMs = step.batches.map(({ meta }) => meta.maxTimestampMs);

@@ -230,7 +230,7 @@ export class ReadPool {
     });
   }
 
-  clean(id: number, key: LogKey, { run, plan, from }: CleanRequest): void {
+  clean(id: number, key: LogKey, { run, plan, from, approved }: CleanRequest): void {
     const isFirst = run !== this.#plannedRun;
     this.#plannedRun = run;
     this.#dispatch(id, key, () => {
@@ -238,7 +238,7 @@ export class ReadPool {
       if (!layout) return removed(id, key);
       const extents = this.#extents(layout, from, plan.upTo, true);
       const { partitionId } = layout;
-      return { type: "clean", id, key, partitionId, extents, run, plan: isFirst ? plan : null, from };
+      return { type: "clean", id, key, partitionId, extents, run, plan: isFirst ? plan : null, from, approved };
     });
   }
 
@@ -398,7 +398,7 @@ export class ReadPool {
   }
 
   #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
-    if (step.kind === "mapped" || survivors === null) return step;
+    if (step.kind !== "filtered" || survivors === null) return step;
     this.#garbage.record(survivors.memory.byteLength);
     const batches = fromSharedMemory(survivors).map((bytes, at) => {
       const batch = batchOf(bytes);

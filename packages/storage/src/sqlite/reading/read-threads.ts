@@ -109,7 +109,7 @@ export class ReadThreads {
     thread.waiting--;
     if (message.type === "keys-indexed") thread.isIndexing = !message.isDone;
     if (message.type === "cleaned")
-      thread.isCleaning = message.step.kind === "mapped" || message.step.upTo < message.step.end;
+      thread.isCleaning = message.step.kind !== "filtered" || message.step.upTo < message.step.end;
     if (!thread.hasServedClient) {
       clearTimeout(this.#idleTimer);
       this.#idleTimer = setTimeout(() => this.stopIdle(), IDLE_MS).unref();

@@ -282,6 +282,7 @@ export interface CleanMessage extends LogQuery {
   readonly run: number;
   readonly plan: CompactionPlan | null;
   readonly from: number;
+  readonly approved?: readonly number[] | undefined;
 }
 
 /** Finds the offset ranges that may contain a key. */
