@@ -42,6 +42,6 @@ export * from "./record-filter/filtered-record.ts";
 export { FILTER_CHARS_MAX, parseRecordFilter, type RecordFilter } from "./record-filter/record-filter.ts";
 export { requiredKey } from "./record-filter/required-key.ts";
 export type * from "./pipeline-state.ts";
-export { isRecentTombstone, splitKeyWarning } from "./split-keys.ts";
+export { isRecentTombstone } from "./split-keys.ts";
 export { ProblemError } from "./problem-error.ts";
 export { acknowledgementProblem } from "./acknowledgement-problem.ts";

@@ -63,8 +63,7 @@ test.each<[string, object, string?, unknown?]>([
   ["needs a record key", NEW, "values"],
   ["omit acks", NEW, "records?acks=0"],
   ["omit acks", NEW, "records?acks=1"],
-  ["omit follow_keys", NEW, "records?follow_keys=1"],
-  ["locate_keys", NEW, "records?locate_keys=0"],
+  ["omit follow_keys", NEW, "records?follow_keys=0"],
   ["omit the partition", NEW, `partitions/${AWAY}/records`],
   ["use Idempotency-Key", { ...NEW, "producer-id": "p", "producer-epoch": "0", "producer-seq": "0" }],
 ])(
@@ -185,14 +184,15 @@ test("with LogAppendTime, a write waits for another partition's timestamp to pas
 });
 
 test.each([
-  ["CreateTime", [AWAY, THIRD], undefined],
-  ["LogAppendTime", [AWAY], expect.stringContaining(`remains in partition ${THIRD}`) as string],
-])("a tombstone deletes the older value of another partition, or warns: %s (GW7)", async (type, deleted, warning) => {
+  ["CreateTime", [AWAY, THIRD]],
+  ["LogAppendTime", [AWAY]],
+])("a tombstone deletes the older value of another partition, or hides it: %s (GW7)", async (type, deleted) => {
   const t = await conditionalTopic(site, 3, { "cleanup.policy": "compact" });
   await t.put(1, {}, { partition: THIRD, timestamp: Date.now() - 1_000 });
   const { version } = await t.put(2, {}, { partition: AWAY });
   await site.admin("PATCH", `/topics/${t.name}/config`, { "message.timestamp.type": type });
-  expect((await t.put(null, matching(version))).warning).toEqual(warning);
+  await t.put(null, matching(version));
+  expect(await t.latest()).toBeUndefined();
   const tombstones = (await t.records()).filter(({ value }) => value === null);
   expect(new Set(tombstones.map(({ partition }) => partition))).toEqual(new Set(deleted));
 });

@@ -15,8 +15,11 @@ import type {
   QuotaState,
   TopicInfo,
 } from "@vitrine/kafka-client/engine";
-import { BATCH_AT, buildBatch, patchBatch, sealBatch, splitBatches } from "@vitrine/protocol";
+import { BATCH_AT, buildBatch, patchBatch, readRecords, sealBatch, splitBatches } from "@vitrine/protocol";
 import {
+  CONDITIONS_TAG,
+  jsonTag,
+  latestQueryOf,
   newFetchResponse,
   newFetchResponsePartitionData,
   newListOffsetsResponse,
@@ -349,7 +352,8 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     return newListOffsetsResponse({
       topics: request.topics.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map(({ partitionIndex, timestamp }) => {
+        partitions: partitions.map((row) => {
+          const { partitionIndex, timestamp } = row;
           const log = this.byName.get(name)?.logs[partitionIndex];
           const found = log?.batches.find((batch) => batch.timestampMs >= timestamp && batch.last >= log.start);
           const offset =
@@ -370,10 +374,24 @@ export class MemoryEngine implements SharedEngine, MemoryState {
             timestamp: -1,
             offset,
             leaderEpoch: 0,
+            ...(log && this.#latestRecords(name, row)),
           };
         }),
       })),
     });
+  }
+
+  /** The response to a query for the latest records of keys (CW7). */
+  #latestRecords(name: string, row: ListOffsetsRequest["topics"][number]["partitions"][number]) {
+    const query = latestQueryOf(row);
+    if (query === null) return undefined;
+    const { logs } = this.byName.get(name)!;
+    const records = logs[row.partitionIndex]!.batches.flatMap(({ bytes }) => readRecords(bytes));
+    const states = query.keys.map((key) => {
+      const last = records.findLast((record) => record.key !== null && Buffer.from(key).equals(record.key));
+      return last && { offset: last.offset, leaderEpoch: 0, timestampMs: last.timestampMs, isTombstone: !last.value };
+    });
+    return { unknownTags: [jsonTag(CONDITIONS_TAG, { states, partitionCount: logs.length })] };
   }
 }
 

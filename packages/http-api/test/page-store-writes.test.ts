@@ -174,14 +174,11 @@ test.each([1, 2, 3, 4])(
       }
       await expectAgreement();
     }
-    const read = () => site.admin("GET", `/topics/${topic}/latest`);
-    expect(await read()).toHaveProperty("warning", expect.stringContaining("murmur2_random"));
     const writer = stores.at(-2)!;
     for (const value of [9, null, 8]) {
       await Promise.all(keys.map((key) => (value ? writer.set(key, value) : writer.delete(key))));
       expect(await expectAgreement()).toEqual(value ? keys.map(() => value) : []);
     }
-    expect(await read()).not.toHaveProperty("warning");
   },
 );
 

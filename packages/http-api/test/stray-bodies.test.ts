@@ -220,12 +220,3 @@ test("a compacted topic that rejects the deletion of its records says why", asyn
   const { name } = await conditionalTopic(site, 1, { "cleanup.policy": "compact" });
   expect((await send("DELETE", `/topics/${name}/records`)).detail).toContain("cleanup.policy");
 });
-
-test("the warning for a JSON null shows the request that deletes its key", async () => {
-  const { name, latest, send: write } = await conditionalTopic(site, 1, { "cleanup.policy": "compact" });
-  const { warning } = await write(null, {}, "values?key=k");
-  const [, body, target] = /POST (\S+) to (\S+)$/.exec(warning!)!;
-  expect([target, await latest()]).toMatchObject([`/topics/${name}/records`, { key: "k" }]);
-  await send("POST", target!, body!.replace("KEY", '"k"'));
-  expect(await latest()).toBeUndefined();
-});

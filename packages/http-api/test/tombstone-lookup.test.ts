@@ -1,11 +1,12 @@
-/** The key lookup's waits and limits, on a fake clock. */
+/** The waits and limits of a scan for keys on Apache Kafka, on a fake clock. */
 import type { Identity } from "@vitrine/http-server";
+import { KeyStates } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
 import { ApiKey, type ListOffsetsRequest, type ListOffsetsResponse } from "@vitrine/protocol/types";
 import { afterEach, expect, test, vi } from "vitest";
-import { CleanupPolicy } from "../src/tombstones/cleanup-policy.ts";
-import { StreamTombstones } from "../src/tombstones/stream-tombstones.ts";
-import { planTombstones, type TombstonePlan } from "../src/tombstones/tombstone-plan.ts";
+import { CleanupPolicy } from "../src/placement/cleanup-policy.ts";
+import { StreamPlacement } from "../src/placement/stream-placement.ts";
+import { planPlacement, type PlacementPlan } from "../src/placement/placement-plan.ts";
 import { serve } from "./harness.ts";
 
 const HOME = partitionOfKey(Buffer.from("ann"), 3);
@@ -56,18 +57,28 @@ async function setUp(records: readonly { key: string; partition: number }[] = []
     return result;
   };
   const identity = { permissions: { authorize: () => ({ isAllowed: true }) } } as unknown as Identity;
-  const caller = { identity, services: { engine, cleanupPolicy: new CleanupPolicy(engine) } };
+  const caller = {
+    identity,
+    services: { engine, cleanupPolicy: new CleanupPolicy(engine), keyStates: new KeyStates(engine) },
+  };
   const topic = engine.topic("t")!;
+  Object.assign(engine, { isAttached: true });
   vi.useFakeTimers();
-  return { broker, caller, topic, plan: (body = [ANN]) => planTombstones(caller, topic, body, OPTIONS) };
+  return { broker, caller, topic, plan: (body = [ANN]) => planPlacement(caller, topic, body, OPTIONS) };
 }
 
 /** Also ends the delayed requests, because they hold a turn that all tests share. */
-async function outcomeOf(planned: Promise<TombstonePlan>) {
+async function outcomeOf(planned: Promise<PlacementPlan>) {
   await runUntilSettled(planned);
-  const plan = await planned;
-  const failure = plan.firstProblem([ANN])?.detail;
-  return failure === undefined ? { partitions: plan.partitionsOf(ANN) } : { failure };
+  return outcomeIn(await planned);
+}
+
+function outcomeIn(plan: PlacementPlan): { partitions?: readonly number[] | undefined; failure?: string } {
+  try {
+    return { partitions: plan.placementOf(ANN)?.partitions };
+  } catch (error) {
+    return { failure: (error as Error).message };
+  }
 }
 
 test("TB8 a key is found in a record that is replicated during the lookup", async () => {
@@ -114,14 +125,14 @@ test("TB6 eight lookups run at a time, and those that never get a turn fail and 
     await vi.advanceTimersByTimeAsync(2_900);
     expect(broker.lookups).toBe(8);
     await vi.runAllTimersAsync();
-    const failed = (await Promise.all(plans)).filter((one) => one.firstProblem([ANN]) !== undefined);
+    const failed = (await Promise.all(plans)).filter((one) => outcomeIn(one).failure !== undefined);
     expect([broker.lookups, failed.length]).toEqual([16, 12]);
   }
 });
 
 test("TB6 a stream stops looking up keys after 30 s, until it has spent as long on other work", async () => {
   const { broker, caller, topic } = await setUp();
-  const stream = new StreamTombstones();
+  const stream = new StreamPlacement();
   const failure = async () => (await outcomeOf(stream.plan(caller, topic, [ANN], OPTIONS))).failure;
   broker.delayMs = 4_000;
   for (let chunk = 0; chunk < 8; chunk++) expect(await failure()).toBeUndefined();

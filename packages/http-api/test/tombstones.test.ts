@@ -1,5 +1,4 @@
-/** Tombstones for keys that another partitioner placed. */
-import { crc32 } from "node:zlib";
+/** Tombstones and values for keys that another partitioner placed. */
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { connect } from "@vitrine/live-client/browser";
 import { partitionOfKey, readRecords } from "@vitrine/protocol";
@@ -45,7 +44,7 @@ function stateOf({ engine }: Pick<Harness, "engine">, key = "ann") {
 test("TB1 a tombstone goes to each partition that holds its key, and otherwise to its hash", async () => {
   const h = await setUp([LOW, HIGH]);
   const { status, json } = await h.send("POST", PATH, tombstone("ann"));
-  expect([status, json["warning"]]).toEqual([201, undefined]);
+  expect(status).toBe(201);
   expect(json["offsets"]).toMatchObject([{ partition: LOW }, { partition: HIGH }]);
   expect(stateOf(h)).toEqual({ deleted: [LOW, HIGH], live: [] });
   await h.send("POST", PATH, tombstone("bob"));
@@ -60,7 +59,7 @@ test("TB1 many keys that were written before partitions were added are all delet
     PATH,
     keys.map((key) => ({ key, value: 1, partition: hashed(key, 4) })),
   );
-  expect((await h.send("POST", PATH, keys.map(tombstone))).json["warning"]).toBeUndefined();
+  expect((await h.send("POST", PATH, keys.map(tombstone))).status).toBe(200);
   expect(keys.map((key) => stateOf(h, key))).toEqual(keys.map((key) => ({ deleted: [hashed(key, 4)], live: [] })));
 });
 
@@ -75,21 +74,21 @@ test("TB1 keys are compared as bytes", async () => {
   expect(binary.json["offsets"]).toMatchObject([{ partition: HIGH }]);
 });
 
-test("TB1 values, explicit partitions and other topics cost no lookup, unless locate_keys is set", async () => {
-  const [compacted, plain] = [await setUp([LOW]), await setUp([LOW], {}, "delete")];
-  for (const [h, query, record] of [
-    [compacted, "", { key: "bob", value: 1 }],
-    [compacted, "", { ...tombstone("ann"), partition: HOME }],
-    [compacted, "?locate_keys=0", tombstone("ann")],
-    [plain, "", tombstone("ann")],
-  ] as const) {
-    const before = h.engine.calls.length;
-    await h.send("POST", PATH + query, record);
-    expect(h.engine.calls.slice(before).filter(({ apiKey }) => apiKey === 1 || apiKey === 2)).toEqual([]);
-    expect(stateOf(h).live).toEqual([LOW]);
+test.each([
+  ["compact", "", { key: "ann", value: 2 }, { deleted: [], live: [LOW] }],
+  ["compact", "", { key: "ann", value: null }, { deleted: [LOW], live: [] }],
+  ["compact", "", { key: "ann", value_text: "null" }, { deleted: [], live: [LOW] }],
+  ["compact", "", { ...tombstone("ann"), partition: HOME }, { deleted: [HOME], live: [LOW] }],
+  ["compact", "?follow_keys=0", tombstone("ann"), { deleted: [HOME], live: [LOW] }],
+  ["delete", "", tombstone("ann"), { deleted: [LOW], live: [] }],
+  ["delete", "", { key: "ann", value: 2 }, { deleted: [], live: [LOW, HOME].toSorted((a, b) => a - b) }],
+  ["delete", "?follow_keys=1", { key: "ann", value: 2 }, { deleted: [], live: [LOW] }],
+])("TB1 with policy %s, %j %j leaves the key as %j", async (policy, query, record, state) => {
+  for (const [body, headers] of [[record], [lines(record), STREAMED]] as const) {
+    const h = await setUp([LOW], {}, policy);
+    expect((await h.send("POST", PATH + query, body, headers)).status).toBeLessThan(300);
+    expect(stateOf(h)).toEqual(state);
   }
-  await plain.send("POST", `${PATH}?locate_keys=1`, tombstone("ann"));
-  expect(stateOf(plain).live).toEqual([]);
 });
 
 test("TB1 a transaction's tombstone finds its key in a topic that the broker's default compacts", async () => {
@@ -114,7 +113,7 @@ test("TB2 a body keeps its order, and its repetition has the same batches", asyn
       range["last_offset"]! - range["first_offset"]!,
     ]);
   expect(await counts()).toEqual(await counts());
-  expect(stateOf(h)).toEqual({ deleted: [LOW], live: [HOME] });
+  expect(stateOf(h)).toEqual({ deleted: [], live: [LOW] });
   await h.send("POST", PATH, [{ key: "ann", value: 3, partition: HIGH }, tombstone("ann")]);
   expect(stateOf(h).live).toEqual([]);
 });
@@ -134,7 +133,7 @@ test("TB3 a tombstone on a WebSocket follows a value that is still in flight", a
   engine.holds.set(`t-${HOME}`, held.promise);
   const produceCount = () => engine.calls.filter(({ apiKey }) => apiKey === 0).length;
   const before = produceCount();
-  const value = cluster.produce("t", { key: "ann", value: 2 });
+  const value = cluster.produce("t", { key: "ann", value: 2, partition: HOME });
   await until(() => produceCount() > before);
   const deletion = cluster.produce("t", { key: "ann", value: null });
   // If the first lookup did not wait, it would have ended before this later one.
@@ -177,24 +176,24 @@ test("TB5 TB7 a writer without READ is rejected, and learns nothing about the ke
   expect(stateOf(h)).toEqual({ deleted: [], live: [LOW] });
 });
 
-test("TB5 TB9 follow_keys reveals a key's partition only to a writer with READ", async () => {
+test("TB5 TB10 a writer without READ does not learn a key's partition, but its value is the newest", async () => {
   const users = new Users();
   users.set("bob", "WRITE TOPIC t");
   users.set("eve", "WRITE TOPIC t", "READ TOPIC t");
-  const h = await setUp([LOW], { security: users.security });
+  const h = await setUp([], { security: users.security });
+  const timestamp = Date.now() + 600_000;
   const write = async (user: string) =>
-    (await h.send("POST", `${PATH}?follow_keys=1`, { key: "ann", value: 2 }, { authorization: `User ${user}` })).json;
+    (await h.send("POST", PATH, { key: "ann", value: 2 }, { authorization: `User ${user}` })).json;
+  await h.send("POST", PATH, { key: "ann", value: 1, partition: LOW });
   expect(await write("eve")).toMatchObject({ offsets: [{ partition: LOW }] });
-  expect(await write("bob")).toMatchObject({
-    offsets: [{ partition: HOME }],
-    warning: expect.stringContaining("requires READ") as string,
-  });
+  await h.send("POST", PATH, { key: "ann", value: 1, partition: LOW, timestamp });
+  expect(await write("bob")).toMatchObject({ offsets: [{ partition: HOME, timestamp: timestamp + 1 }] });
 });
 
 test("TB7 a partition that cannot be searched fails the tombstone, and all of a buffered body", async () => {
   const h = await setUp([LOW]);
   h.engine.setLeader("t", HIGH, -1);
-  const detail = expect.stringContaining(`partition ${HIGH} could not be searched`) as string;
+  const detail = expect.stringContaining(`t-${HIGH}`) as string;
   const error = { status: 503, retriable: true, side_effects: "none", detail };
   const [path, other] = [`${PATH}?timeout=200ms`, { key: "bob", value: 1, partition: LOW }];
   expect((await h.send("POST", path, [other, tombstone("ann")])).json).toMatchObject(error);
@@ -211,8 +210,8 @@ test("TB7 a partition that cannot be searched fails the tombstone, and all of a 
   expect(stateOf(h)).toEqual({ deleted: [], live: [LOW] });
 });
 
-test("TB6 TB7 a lookup that gets no response ends at its time limit", async () => {
-  const h = await setUp([LOW]);
+test("TB6 TB7 a scan that gets no response ends at its time limit", async () => {
+  const h = await setUp([LOW], { engine: Object.assign(new MemoryEngine(), { isAttached: true }) });
   const call = h.engine.call.bind(h.engine);
   const released = Promise.withResolvers<void>();
   onTestFinished(() => released.resolve());
@@ -224,32 +223,7 @@ test("TB6 TB7 a lookup that gets no response ends at its time limit", async () =
   expect(json).toMatchObject({ status: 503, detail: expect.stringContaining("200 ms") as string });
 });
 
-test("TB7 the JSON value null is stored, with a warning on a compacted topic", async () => {
-  const [compacted, plain] = [await setUp([]), await setUp([], {}, "delete")];
-  const record = { key: "ann", value: null };
-  expect((await compacted.send("POST", PATH, record)).json["warning"]).toContain('"tombstone":true');
-  expect(stateOf(compacted)).toEqual({ deleted: [], live: [HOME] });
-  expect((await plain.send("POST", PATH, record)).json["warning"]).toBeUndefined();
-});
-
-test.each([
-  ["murmur2", hashed, true],
-  ["CRC32", (key: string) => crc32(key) % PARTITIONS, true],
-  ["a custom partitioner", (key: string) => Number(key.slice(1)) % PARTITIONS, false],
-])("TB9 follow_keys places records as %s does, or warns", async (_name, place, isKnown) => {
-  const h = await setUp([]);
-  const path = `${PATH}?follow_keys=1`;
-  const records = Array.from({ length: 30 }, (_, n) => ({ key: `k${n}`, value: n }));
-  const [old, added] = [records.slice(0, 20), records.slice(20)];
-  await h.send(
-    "POST",
-    PATH,
-    old.map((record) => ({ ...record, partition: place(record.key) })),
-  );
-  expect((await h.send("POST", path, lines(...old), STREAMED)).text).not.toMatch(/warning|error/);
-  expect("warning" in (await h.send("POST", path, added)).json).toBe(!isKnown);
-  for (const { key } of isKnown ? records : old) expect(stateOf(h, key).live).toEqual([place(key)]);
-  await h.send("POST", path, [{ key: "k77", value: 1 }, tombstone("k77")]);
-  expect(stateOf(h, "k77").live).toEqual([]);
-  expect((await h.send("POST", path, old, { "idempotency-key": "once" })).text).toContain("follow_keys");
+test("a null value cannot be declared not to be a tombstone", async () => {
+  const { json } = await (await setUp([])).send("POST", PATH, { key: "ann", value: null, tombstone: false });
+  expect(json).toMatchObject({ status: 422, hint: expect.stringContaining("value_text") as string });
 });

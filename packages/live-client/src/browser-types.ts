@@ -54,8 +54,6 @@ export interface ProducedRange {
   readonly lastOffset: number;
   /** Set if the call had one record with a key. */
   readonly version?: string;
-  /** Set if a conditional delete could not remove an older value of its key from another partition. */
-  readonly warning?: string;
 }
 
 /** An error description (RFC 9457). A failed call rejects with an error that has it as `problem`. */

@@ -35,11 +35,9 @@ test.each([null, "text", { key: "k" }])("%j is not a record", (given) => {
   expect(() => envelopesJson("add", given)).toThrow(`got ${JSON.stringify(given)}`);
 });
 
-test("a result has its warning, and a partial write is an error with side effects", () => {
+test("a result has its offsets, and a partial write is an error with side effects", () => {
   const offsets = [{ partition: 1, first_offset: 2, last_offset: 3, timestamp: 0 }];
-  expect(producedRanges({ offsets, warning: "w" })).toEqual([
-    { partition: 1, firstOffset: 2, lastOffset: 3, warning: "w" },
-  ]);
+  expect(producedRanges({ offsets })).toEqual([{ partition: 1, firstOffset: 2, lastOffset: 3 }]);
   expect(() => producedRanges({ offsets, errors: [problem(503)] })).toThrow(
     expect.objectContaining({ problem: { ...problem(503), side_effects: "possible" } }),
   );

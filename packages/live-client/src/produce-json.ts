@@ -39,15 +39,13 @@ export function envelopesJson(method: string, records: unknown): string {
 export function producedRanges({
   offsets,
   errors,
-  warning,
   version,
-}: Pick<ProduceReply, "offsets" | "warning" | "version"> & { errors?: Problem[] }): ProducedRange[] {
+}: Pick<ProduceReply, "offsets" | "version"> & { errors?: Problem[] }): ProducedRange[] {
   if (errors) throw new ProblemError({ ...errors[0]!, side_effects: "possible" });
   return offsets.map((range) => ({
     partition: range.partition,
     firstOffset: range.first_offset,
     lastOffset: range.last_offset,
-    ...(warning && { warning }),
     ...(version && { version }),
   }));
 }

@@ -7,7 +7,7 @@ test("a failed upload has a receipt for each record, except those in a summary w
   const error = problem(503, "timeout", { side_effects: "possible" });
   const scattered = { n: 4, last_n: 6, records: 2, partition: 0, offset: 0 };
   const receipts = [
-    { n: 0, last_n: 1, records: 2, partition: 1, offset: 7, warning: "w" },
+    { n: 0, last_n: 1, records: 2, partition: 1, offset: 7 },
     { n: 2, last_n: 3, records: 2, error },
     scattered,
   ];
@@ -15,7 +15,7 @@ test("a failed upload has a receipt for each record, except those in a summary w
     .trimEnd()
     .split("\n");
   expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual([
-    { n: 0, partition: 1, offset: 7, warning: "w" },
+    { n: 0, partition: 1, offset: 7 },
     { n: 1, partition: 1, offset: 8 },
     { n: 2, error },
     { n: 3, error },

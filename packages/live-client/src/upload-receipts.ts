@@ -16,15 +16,13 @@ export function receiptsOfFailure(error: unknown, sentRecords: number): string {
 
 /** A summary of stored records that are not adjacent cannot be expanded. */
 function perRecord(summary: ReceiptLine): object[] {
-  const { n = 0, last_n: lastN, records = 1, partition, offset, error, warning } = summary;
+  const { n = 0, last_n: lastN, records = 1, partition, offset, error } = summary;
   if (summary.ranges)
     return summary.ranges.flatMap(([first = 0, last = 0]) =>
       Array.from({ length: last - first + 1 }, (_, i) => ({ n: first + i, error })),
     );
   if (lastN !== n + records - 1) return [summary];
   return Array.from({ length: records }, (_, i) =>
-    offset === undefined
-      ? { n: n + i, error }
-      : { n: n + i, partition, offset: offset + i, ...(i === 0 && { warning }) },
+    offset === undefined ? { n: n + i, error } : { n: n + i, partition, offset: offset + i },
   );
 }

@@ -12,11 +12,9 @@ export interface Sent {
   readonly rejected: number;
   /** The first few different errors of the rejected records. */
   readonly reasons: readonly string[];
-  /** The first warning about a written record. */
-  readonly warning: string | null;
 }
 
-export const NONE_SENT: Sent = { written: 0, rejected: 0, reasons: [], warning: null };
+export const NONE_SENT: Sent = { written: 0, rejected: 0, reasons: [] };
 
 /** An envelope with its topic, or the reason why it cannot be sent. */
 export type Route = { readonly topic: string; readonly line: string } | { readonly error: string };
@@ -24,7 +22,6 @@ export type Route = { readonly topic: string; readonly line: string } | { readon
 interface Receipt {
   readonly records?: number;
   readonly error?: Problem;
-  readonly warning?: string;
 }
 
 /**
@@ -79,8 +76,7 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
   const rejections = receipts.filter(({ error }) => error !== undefined);
   const reasons = receipts.flatMap(({ error }) => (error === undefined ? [] : (error.detail ?? error.title)));
   const rejected = count(rejections);
-  const warning = receipts.find((receipt) => receipt.warning !== undefined)?.warning ?? null;
-  return { written: count(receipts) - rejected, rejected, reasons, warning };
+  return { written: count(receipts) - rejected, rejected, reasons };
 }
 
 function sum(a: Sent, b: Sent): Sent {
@@ -88,6 +84,5 @@ function sum(a: Sent, b: Sent): Sent {
     written: a.written + b.written,
     rejected: a.rejected + b.rejected,
     reasons: [...new Set([...a.reasons, ...b.reasons])].slice(0, REASONS_MAX),
-    warning: a.warning ?? b.warning,
   };
 }

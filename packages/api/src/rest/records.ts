@@ -35,10 +35,10 @@ export const RecordEnvelope = strictObject({
   timestamp: Type.Optional(
     Type.Union([Type.Integer({ minimum: 0 }), Type.String({ description: "milliseconds since 1970, or ISO 8601" })]),
   ),
-  value: Type.Optional(Type.Unknown({ description: "any JSON, stored exactly as sent" })),
+  value: Type.Optional(Type.Unknown({ description: "any JSON, stored exactly as sent; null deletes the key" })),
   value_text: Type.Optional(Type.String()),
   value_b64: Type.Optional(Type.String()),
-  tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
+  tombstone: Type.Optional(Type.Boolean({ description: "true: the same as a null value" })),
 });
 
 export const RecordBatch = strictObject({ records: Type.Array(RecordEnvelope) });
@@ -54,10 +54,6 @@ export const ProducedRange = Type.Object({
 });
 export type ProducedRange = Static<typeof ProducedRange>;
 
-export const ProduceWarning = Type.Optional(
-  Type.String({ description: "the records were written, but a key that was to be deleted may remain" }),
-);
-
 /** Response to a non-streaming produce request. */
 export const ProduceReply = Type.Object({
   topic: Type.String(),
@@ -68,7 +64,6 @@ export const ProduceReply = Type.Object({
       description: "the request duplicates an earlier one; nothing was written, and these are the original offsets",
     }),
   ),
-  warning: ProduceWarning,
 });
 export type ProduceReply = Static<typeof ProduceReply>;
 
@@ -90,7 +85,6 @@ export const ReceiptLine = Type.Object(
         description: "a tombstone's copies in the other partitions that hold its key",
       }),
     ),
-    warning: ProduceWarning,
     error: Type.Optional({ ...ProblemSchema, description: "why the record was not written" }),
     last_n: Type.Optional(Type.Integer({ description: "index of the last record that this line covers" })),
     last_offset: Type.Optional(OffsetSchema),

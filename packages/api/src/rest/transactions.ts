@@ -12,7 +12,7 @@ import {
 } from "./common.ts";
 import { TRANSACTION_STATES } from "../transaction-states.ts";
 import { OffsetsByTopic, PartitionsByTopic } from "./groups.ts";
-import { ProduceWarning, RecordEnvelope } from "./records.ts";
+import { RecordEnvelope } from "./records.ts";
 
 /** The offsets of an open transaction in one partition. */
 export const TransactionPosition = Type.Object({
@@ -141,6 +141,5 @@ export const RunTransactionReply = Type.Object({
     }),
   ),
   offsets: Type.Record(Type.String(), OffsetsByTopic, { description: "offsets by group, as sent" }),
-  warning: ProduceWarning,
 });
 export type RunTransactionReply = Static<typeof RunTransactionReply>;

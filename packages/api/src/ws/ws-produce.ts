@@ -2,7 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
-import { ProduceReply, ProduceWarning } from "../rest/records.ts";
+import { ProduceReply } from "../rest/records.ts";
 import { PRODUCE_LIMITS } from "./ws-constants.ts";
 import { strict, SubId } from "./ws-fields.ts";
 
@@ -64,7 +64,6 @@ export const ProducedFrame = Type.Object(
         offsets: ProduceReply.properties.offsets,
         version: ProduceReply.properties.version,
         problem: Type.Optional(ProblemSchema),
-        warning: ProduceWarning,
         redirected: Type.Optional(
           Type.Boolean({ description: "not written because keyless_partition has no leader; send it in a new frame" }),
         ),

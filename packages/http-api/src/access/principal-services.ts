@@ -1,14 +1,14 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
 import { principalKey } from "@vitrine/core";
 import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
-import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
+import { KeyStates, Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { GroupTimes, KnownRuns, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { ConditionalWriter } from "../conditions/conditional-writer.ts";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { TopicAutoCreator } from "../produce/auto-create.ts";
-import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { ProducerPool } from "../transactions/producer-pool.ts";
 
 export interface Services {
@@ -19,6 +19,7 @@ export interface Services {
   readonly transactionalProducers: ProducerPool;
   readonly topics: TopicAutoCreator;
   readonly cleanupPolicy: CleanupPolicy;
+  readonly keyStates: KeyStates;
   readonly times: GroupTimes;
   readonly runs: KnownRuns;
   readonly sessions: MemberSessions;
@@ -98,6 +99,7 @@ export class PrincipalServices {
       ),
       topics: new TopicAutoCreator(engine, settings, hold),
       cleanupPolicy,
+      keyStates: new KeyStates(settings),
       times: new GroupTimes(engine),
       runs: new KnownRuns(),
       sessions: new MemberSessions(engine, () => members.take(principal)),

@@ -31,7 +31,7 @@ test.each([
     '{"value": {"id" : 12345678901234567890} }',
     [{ ...plain, value: '{"id" : 12345678901234567890}' }],
   ],
-  ["null is JSON", '{"value":null}', [{ ...plain, value: "null" }]],
+  ["null is a tombstone", '{"value":null}', [{ ...plain, value: null }]],
   ["a tombstone has a null value", '{"key":"k","value":null,"tombstone":true}', [{ ...plain, key: "k", value: null }]],
   ["a tombstone needs no value", '{"key":"k","tombstone":true}', [{ ...plain, key: "k", value: null }]],
   ["text", '{"value_text":"h\\u00e9\\n"}', [{ ...plain, value: "hé\n" }]],

@@ -188,11 +188,15 @@ class EnvelopeReader {
     if (given.length > 1)
       throw invalidEnvelope(`${this.#pointer}/${given[1]!}`, `cannot be combined with ${given[0]!}`);
     const value = this.#members.get("value");
-    if (this.#flag("tombstone")) {
-      if (given.length > 0 && (value === undefined || !this.#isLiteral(value, "null")))
-        throw invalidEnvelope(`${this.#pointer}/tombstone`, "cannot be true for a record with a value");
-      return null;
+    const isNull = value !== undefined && this.#isLiteral(value, "null");
+    const isTombstone = this.#flag("tombstone");
+    if (isTombstone === true && given.length > 0 && !isNull)
+      throw invalidEnvelope(`${this.#pointer}/tombstone`, "cannot be true for a record with a value");
+    if (isTombstone === false && isNull) {
+      const hint = 'to store the JSON text null, send "value_text":"null"';
+      throw invalidEnvelope(`${this.#pointer}/tombstone`, "cannot be false for a null value", hint);
     }
+    if (isTombstone === true || isNull) return null;
     if (value !== undefined) return this.#raw(value);
     const text = this.#members.get("value_text");
     if (text !== undefined) {
@@ -258,9 +262,10 @@ class EnvelopeReader {
     return Number(text);
   }
 
-  #flag(name: string): boolean {
+  #flag(name: string): boolean | undefined {
     const span = this.#members.get(name);
-    if (span === undefined || this.#isLiteral(span, "false")) return false;
+    if (span === undefined) return undefined;
+    if (this.#isLiteral(span, "false")) return false;
     if (this.#isLiteral(span, "true")) return true;
     throw invalidEnvelope(`${this.#pointer}/${name}`, "must be true or false");
   }

@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 import { groupBroker } from "../../test/group-broker.ts";
 import { finish } from "../../test/stopped-clock.ts";
 import { range, recordOf } from "../../test/write-fixtures.ts";
-import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { ConditionalWriter, isConditionFailure } from "./conditional-writer.ts";
 import type { Condition } from "./write-condition.ts";
 

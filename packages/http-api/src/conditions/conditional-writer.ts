@@ -9,7 +9,7 @@ import {
 } from "@vitrine/kafka-client";
 import { type ProduceOutcome, type Producer, retry, unknownTopic, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import type { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import type { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { type ConditionalWrite, expecting, latestFirst, planWrite, probeOf } from "./condition-plan.ts";
 import { decidingPartition, isVersionOf } from "./write-condition.ts";
 
@@ -28,7 +28,6 @@ export interface ConditionalBatch {
 export type WriteOutcome = ProduceOutcome & {
   readonly partition?: number;
   readonly timestampMs?: number;
-  readonly warning?: string | undefined;
 };
 
 export function isConditionFailure(outcome: ProduceOutcome): boolean {
@@ -101,10 +100,10 @@ export class ConditionalWriter {
     const isPartial = failure === undefined && states !== null && kindOf(outcome) === "mismatch";
     if (isPartial) return [{ ok: false, failure: conditionUndecided(topic.name, "repeated") }];
     if (!outcome.ok) return [outcome];
-    const warnings =
-      states && (await Promise.all(writes.map((one, at) => this.#deleteHidden(delivery, one, states[at]!, target))));
+    if (states !== null && !target.isStamped)
+      await Promise.all(writes.map((one, at) => this.#deleteHidden(delivery, one, states[at]!)));
     return records.map(({ timestampMs }, at) => {
-      return { partition, timestampMs, warning: warnings?.[at], ...outcome, firstOffset: outcome.firstOffset + at };
+      return { partition, timestampMs, ...outcome, firstOffset: outcome.firstOffset + at };
     });
   }
 
@@ -119,21 +118,20 @@ export class ConditionalWriter {
     return { topic, partition, states: isUsual ? null : await this.#states.of(topic, keys, null) };
   }
 
-  /** Copies a tombstone to partitions with older values, at their timestamps so that it hides no later write (GW7). */
-  async #deleteHidden(delivery: Delivery, write: ConditionalWrite, states: PartitionStates, { isStamped = false }) {
-    if (write.record.value !== null) return undefined;
+  /**
+   * Copies a tombstone to partitions with older values, at their timestamps so that it hides no later write (GW7). The
+   * key is deleted even if a copy fails, because the tombstone stays for as long as it hides a value (PG6).
+   */
+  async #deleteHidden(delivery: Delivery, write: ConditionalWrite, states: PartitionStates): Promise<void> {
+    if (write.record.value !== null) return;
     const hidden = latestFirst(states).filter(
       (one, at) => at > 0 && !one.isTombstone && one.partition !== delivery.partition,
     );
-    const copies = hidden.map(async ({ partition, timestampMs, ...version }) => {
-      if (isStamped) return partition;
+    const copies = hidden.map(({ partition, timestampMs, ...version }) => {
       const copy = { ...expecting(delivery.topic, write, version), timestampMs };
-      const outcome = await this.#producer.send({ ...delivery, partition, shouldWithdraw: undefined }, [copy]);
-      return outcome.ok || kindOf(outcome) === "mismatch" ? [] : partition;
+      return this.#producer.send({ ...delivery, partition, shouldWithdraw: undefined }, [copy]);
     });
-    const [missed] = (await Promise.all(copies)).flat();
-    if (missed === undefined) return undefined;
-    return `an older value remains in partition ${missed}, and may return; delete the key without a condition`;
+    await Promise.all(copies);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Parses and compares entity tags for all conditional requests (RFC 9110, 8.8.3 and 13). */
+import { ABSENT_VERSION } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest } from "fastify";
 
 const TAGS = /(?:W\/)?"[^"]*"/g;
@@ -21,4 +22,10 @@ export function isNotModified(request: FastifyRequest, reply: FastifyReply): boo
   const wanted = request.headers["if-none-match"];
   const etag = reply.getHeader("etag");
   return wanted !== undefined && typeof etag === "string" && matchesTag(wanted, etag, "weak");
+}
+
+/** For a key's version. As in a write, the quotes of a single version are optional, and `*` stands for any value. */
+export function hasVersion(ifNoneMatch: string | undefined, version: string): boolean {
+  if (ifNoneMatch === undefined || (ifNoneMatch === "*" && version === ABSENT_VERSION)) return false;
+  return ifNoneMatch === version || matchesTag(ifNoneMatch, `"${version}"`, "weak");
 }

@@ -114,7 +114,7 @@ test("a single invalid record needs no list of errors", async () => {
 });
 
 test.each([
-  [{}, { acks: "all", timeoutMs: 30_000, key: null, delayMs: 0, followsKeys: false, writerName: "" }],
+  [{}, { acks: "all", timeoutMs: 30_000, key: null, delayMs: 0, followsKeys: undefined, writerName: "" }],
   [
     { acks: "1", timeout: "121s", delay_ms: 5 },
     { acks: "1", timeoutMs: 120_000, delayMs: 5 },

@@ -13,7 +13,7 @@ import { ProblemError, problemOf } from "@vitrine/operations";
 import { releaseCharge } from "@vitrine/http-server";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import { rejectParameter } from "../http/query.ts";
-import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";
+import type { PlacementPlan } from "../placement/placement-plan.ts";
 import { partlyStored } from "./incomplete-write.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
@@ -33,13 +33,11 @@ export async function produceBatches(
   producer: Producer,
   reply: FastifyReply,
   write: BufferedWrite,
-  plan?: TombstonePlan,
+  plan?: PlacementPlan,
 ): Promise<object> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs, writerName, shouldWithdraw } = options;
-  const planned = plan?.apply(write.records);
-  let warning = planned?.warning;
-  const byPartition = groupByPartition(planned?.envelopes ?? write.records, ({ record, partition }) =>
+  const byPartition = groupByPartition(plan?.apply(write.records) ?? write.records, ({ record, partition }) =>
     identity !== null && record.key === null && partition === null
       ? partitionOfKey(Buffer.from(identity.name), topic.partitions.length)
       : partitionFor(producer, topic, record, partition),
@@ -66,7 +64,7 @@ export async function produceBatches(
       batches.map(({ sent }) => sent),
     );
     reply.code(202);
-    return { topic: topic.name, accepted: write.records.length, warning };
+    return { topic: topic.name, accepted: write.records.length };
   }
   const outcomes = batches.length === 1 ? [await batches[0]!.sent] : await Promise.all(batches.map(({ sent }) => sent));
 
@@ -89,7 +87,6 @@ export async function produceBatches(
   const current = failures[0]?.current_version;
   const tag = version ?? (current === null ? ABSENT_VERSION : current);
   if (tag) reply.header("etag", `"${tag}"`);
-  warning ??= first.warning;
   if (offsets.length === 0) throw new ProblemError(worst(failures));
   if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
   if (failures.length > 0) {
@@ -104,7 +101,7 @@ export async function produceBatches(
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);
   }
-  return { topic: topic.name, offsets, version, duplicate: isRepeat || undefined, warning };
+  return { topic: topic.name, offsets, version, duplicate: isRepeat || undefined };
 }
 
 function groupByPartition(

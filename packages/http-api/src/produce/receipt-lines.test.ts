@@ -47,9 +47,14 @@ test("receipts are held until the response starts, and then sent one write at a 
   expect([sent(), lines.isFull]).toEqual([range(3).map(receipt), true]);
   await read();
   expect(lines.isFull).toBe(false);
-  lines.written(3, { partition: 0, offset: 3, timestamp: null, warning: "w" });
+  lines.written(3, {
+    partition: 0,
+    offset: 3,
+    timestamp: null,
+    copies: [{ partition: 1, offset: 7, timestamp: null }],
+  });
   lines.flush();
-  expect(sent().slice(3)).toEqual([{ ...receipt(3), warning: "w" }]);
+  expect(sent().slice(3)).toEqual([{ ...receipt(3), copies: [{ partition: 1, offset: 7 }] }]);
 });
 
 test("a slow reader slows the upload, and gets every receipt", async () => {

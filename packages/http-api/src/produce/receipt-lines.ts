@@ -49,12 +49,12 @@ export class ReceiptLines implements ReceiptSink {
 
   written(n: number, metadata: RecordMetadata): void {
     if (this.#sums !== null) this.#sums.written(n, metadata);
-    else if (metadata.copies === undefined && metadata.warning === undefined)
+    else if (metadata.copies === undefined)
       this.#add(`{"n":${n},"partition":${metadata.partition},"offset":${metadata.offset}}\n`);
     else {
-      const { partition, offset, warning } = metadata;
-      const copies = metadata.copies?.map((copy) => ({ partition: copy.partition, offset: copy.offset }));
-      this.#add(`${JSON.stringify({ n, partition, offset, copies, warning })}\n`);
+      const { partition, offset } = metadata;
+      const copies = metadata.copies.map((copy) => ({ partition: copy.partition, offset: copy.offset }));
+      this.#add(`${JSON.stringify({ n, partition, offset, copies })}\n`);
     }
   }
 

@@ -59,16 +59,15 @@ test("the summary stays bounded and counts every record, despite alternating par
   ).toBe(true);
 });
 
-test("a line never spans a record with another outcome, and has its first warning", () => {
+test("a line never spans a record with another outcome", () => {
   const sums = new ReceiptSummary();
-  const write = (n: number, offset: number) =>
-    sums.written(n, { partition: 0, offset, timestamp: null, warning: `w${n}` });
+  const write = (n: number, offset: number) => sums.written(n, { partition: 0, offset, timestamp: null });
   sums.rejected(0, problem("no key"));
   write(1, 0);
   sums.rejected(2, problem("no key"));
   write(3, 1);
   write(4, 2);
-  expect(linesOf(sums)).toMatchObject([{ n: 0 }, { n: 1 }, { n: 2 }, { n: 3, records: 2, warning: "w3" }]);
+  expect(linesOf(sums)).toMatchObject([{ n: 0 }, { n: 1 }, { n: 2 }, { n: 3, records: 2 }]);
 });
 
 test("the line for all further errors reports an unknown outcome if one of them has it", () => {

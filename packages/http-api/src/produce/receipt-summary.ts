@@ -21,8 +21,6 @@ interface WrittenRow extends Row {
   readonly partition: number;
   readonly offset: number;
   lastOffset: number;
-  /** The first among its records. */
-  warning: string | undefined;
 }
 
 interface RejectedRow extends Row {
@@ -42,17 +40,16 @@ export class ReceiptSummary implements ReceiptSink {
     return (this.#moreRejected?.ranges?.length ?? 0) >= RANGES_MAX;
   }
 
-  written(n: number, { partition, offset, warning }: RecordMetadata): void {
+  written(n: number, { partition, offset }: RecordMetadata): void {
     const last = this.#written.at(-1);
     const follows = last?.partition === partition && last.lastN + 1 === n && last.lastOffset + 1 === offset;
     const row = follows ? last : this.#written.length < ROWS_MAX ? undefined : this.#moreWritten.get(partition);
     if (row !== undefined) {
       row.lastOffset = offset;
-      row.warning ??= warning;
       extend(row, n);
       return;
     }
-    const next = { n, lastN: n, records: 1, partition, offset, lastOffset: offset, warning };
+    const next = { n, lastN: n, records: 1, partition, offset, lastOffset: offset };
     if (this.#written.length < ROWS_MAX) this.#written.push(next);
     else this.#moreWritten.set(partition, next);
   }
@@ -93,9 +90,7 @@ function extend(row: Row, n: number): void {
 function receiptOf(row: WrittenRow | RejectedRow): object {
   const { n, lastN, records } = row;
   const isWritten = "offset" in row;
-  const first = isWritten
-    ? { n, partition: row.partition, offset: row.offset, warning: row.warning }
-    : { n, error: row.problem };
+  const first = isWritten ? { n, partition: row.partition, offset: row.offset } : { n, error: row.problem };
   if (records === 1) return first;
   return {
     ...first,

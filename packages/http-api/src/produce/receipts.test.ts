@@ -33,7 +33,7 @@ test("each record is reported once, as soon as it and all earlier ones have thei
       for (const partitions of body)
         if (partitions.length === 0) queue.addError(kafkaProblem("INVALID_RECORD", "invalid"));
         else if (partitions.length === 1) queue.add(submissions[partitions[0]!]!);
-        else queue.addPlanned(submissions, undefined);
+        else queue.addCopies(submissions);
       for (const [partition, size] of steps) {
         const from = acknowledged[partition]!;
         const count = Math.min(size, ends[partition]! - from);
@@ -49,13 +49,13 @@ test("each record is reported once, as soon as it and all earlier ones have thei
 });
 
 test.each([
-  [written(3), written(4), { ...at(0, 3), copies: [at(1, 4)], warning: "w" }],
+  [written(3), written(4), { ...at(0, 3), copies: [at(1, 4)] }],
   [written(3), failed("INVALID_RECORD"), { error: "INVALID_RECORD possible" }],
   [failed("INVALID_RECORD"), failed("REQUEST_TIMED_OUT"), { error: "INVALID_RECORD none" }],
   [failed("INVALID_RECORD"), failed("REQUEST_TIMED_OUT", "possible"), { error: "REQUEST_TIMED_OUT possible" }],
 ])("a tombstone's receipt covers the outcomes of all its copies (TB4, %#)", (first, second, receipt) => {
   const { queue, receipts, submissions } = setUp();
-  queue.addPlanned(submissions, "w");
+  queue.addCopies(submissions);
   submissions[0]!.onOutcome(0, 1, first);
   submissions[1]!.onOutcome(0, 1, second);
   queue.report();

@@ -16,7 +16,6 @@ export interface RecordMetadata {
   readonly timestamp: number | null;
   /** A tombstone's copies in further partitions. */
   readonly copies?: readonly RecordMetadata[];
-  readonly warning?: string;
 }
 
 /** Records of one body that are sent together to one partition. Their outcome may arrive in parts. */
@@ -54,15 +53,14 @@ export class Submission {
   }
 }
 
-/** A record that has a warning, or was sent to several partitions. */
-interface PlannedEntry {
+/** A tombstone that was sent to several partitions. */
+interface CopiedEntry {
   readonly n: number;
   readonly copies: readonly { readonly submission: Submission; readonly index: number }[];
-  readonly warning: string | undefined;
 }
 
 /** TB4. Returns false if a copy has no outcome yet. */
-function reportPlanned({ n, copies, warning }: PlannedEntry, sink: ReceiptSink): boolean {
+function reportCopies({ n, copies }: CopiedEntry, sink: ReceiptSink): boolean {
   const written: RecordMetadata[] = [];
   const problems: Problem[] = [];
   const collector: ReceiptSink = {
@@ -73,12 +71,12 @@ function reportPlanned({ n, copies, warning }: PlannedEntry, sink: ReceiptSink):
   const [first, ...others] = written;
   const problem = problems.find(({ side_effects: effects }) => effects !== "none") ?? problems[0];
   if (problem !== undefined) sink.rejected(n, first === undefined ? problem : { ...problem, side_effects: "possible" });
-  else sink.written(n, { ...first!, ...(others.length > 0 && { copies: others }), ...(warning && { warning }) });
+  else sink.written(n, { ...first!, ...(others.length > 0 && { copies: others }) });
   return true;
 }
 
 type Entry =
-  | PlannedEntry
+  | CopiedEntry
   /** `count` records that are adjacent both in the body and in their submission. */
   | { readonly n: number; readonly submission: Submission; readonly index: number; count: number }
   | { readonly n: number; readonly problem: Problem };
@@ -117,9 +115,9 @@ export class ReceiptQueue {
   }
 
   /** The next record of the body is the next one of each submission. */
-  addPlanned(submissions: readonly Submission[], warning: string | undefined): void {
+  addCopies(submissions: readonly Submission[]): void {
     const copies = submissions.map((submission) => ({ submission, index: submission.count++ }));
-    this.#entries.push({ n: this.#count++, copies, warning });
+    this.#entries.push({ n: this.#count++, copies });
   }
 
   /** The next record of the body is invalid. */
@@ -137,7 +135,7 @@ export class ReceiptQueue {
         continue;
       }
       if ("copies" in entry) {
-        if (!reportPlanned(entry, this.#sink)) return this.#dropReported();
+        if (!reportCopies(entry, this.#sink)) return this.#dropReported();
         this.#reported += 1;
         continue;
       }

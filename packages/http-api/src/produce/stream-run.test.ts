@@ -1,4 +1,5 @@
 /** One streamed body on a fake clock, with a producer whose responses the test releases. */
+import { KeyStates } from "@vitrine/kafka-client";
 import { PassThrough } from "node:stream";
 import type { Producer } from "@vitrine/kafka-client";
 import type { FastifyRequest } from "fastify";
@@ -8,7 +9,7 @@ import { after, IDENTITY, pass, useFakeClock, written } from "../../test/write-f
 import { parseRecordLine } from "../body/envelope.ts";
 import { LineBodySplitter } from "../body/line-body-splitter.ts";
 import type { RequestContext } from "../options.ts";
-import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { StreamRun } from "./stream-run.ts";
 import { writeOptions } from "./write-options.ts";
 
@@ -53,7 +54,7 @@ function setUp({ isBuffered = false, identity = {}, query = {} } = {}) {
     totals,
   );
   const raw = Object.assign(new PassThrough(), { headers: {}, socket: { destroyed: false } });
-  const services = { engine, cleanupPolicy: new CleanupPolicy(engine) };
+  const services = { engine, cleanupPolicy: new CleanupPolicy(engine), keyStates: new KeyStates(engine) };
   const done = run.read({ raw, services, identity: { ...IDENTITY, ...identity } } as unknown as FastifyRequest);
   const upload = (...envelopes: object[]) => {
     raw.write(envelopes.map((one) => `${JSON.stringify({ value: 1, ...one })}\n`).join(""));
@@ -124,7 +125,7 @@ test("a stream waits for a new partition, but only once for each partition count
 });
 
 test.each([
-  [{ locate_keys: true }, { key: "k", value: null, tombstone: true }],
+  [{}, { key: "k", value: null, tombstone: true }],
   [{ follow_keys: true }, { key: "k" }],
 ])("a lookup for %j waits for the stream's earlier records (TB3)", async (query, envelope) => {
   const { engine, sent, upload, acknowledge } = setUp({ query });

@@ -23,8 +23,8 @@ import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
-import { StreamTombstones } from "../tombstones/stream-tombstones.ts";
-import { needsPlan, type TombstonePlan } from "../tombstones/tombstone-plan.ts";
+import { StreamPlacement } from "../placement/stream-placement.ts";
+import { needsPlan, type PlacementPlan } from "../placement/placement-plan.ts";
 import { Submission, ReceiptQueue } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
@@ -70,7 +70,7 @@ export class StreamRun<Piece> {
   /** The partition count at the last wait for more partitions. A wrong number in every chunk costs only one wait. */
   #awaitedCount = -1;
   readonly #progress = new Latch();
-  readonly #tombstones = new StreamTombstones();
+  readonly #placement = new StreamPlacement();
 
   constructor(context: RequestContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
     this.#context = context;
@@ -169,11 +169,11 @@ export class StreamRun<Piece> {
       const wanted = items.map((item) => ("record" in item ? item.partition : null));
       topic = await awaitPartitions(this.#context.engine, topic, wanted);
     }
-    let plan: TombstonePlan | undefined;
-    if (this.#write.options.followsKeys || items.some((item) => "record" in item && needsPlan(item))) {
-      const records = items.filter((item) => "record" in item);
+    let plan: PlacementPlan | undefined;
+    const records = topic.partitions.length > 1 ? items.filter((item) => "record" in item) : [];
+    if (needsPlan(request.services, topic, records, this.#write.options.followsKeys)) {
       const options = { ...this.#write.options, earlierWrites: () => this.#drain() };
-      plan = await this.#tombstones.plan(request, topic, records, options);
+      plan = await this.#placement.plan(request, topic, records, options);
     }
     this.#submit(items, topic, plan);
   }
@@ -199,7 +199,7 @@ export class StreamRun<Piece> {
     return items;
   }
 
-  #submit(items: readonly Item[], topic: TopicInfo, plan: TombstonePlan | undefined): void {
+  #submit(items: readonly Item[], topic: TopicInfo, plan: PlacementPlan | undefined): void {
     const runs = new Map<number, Run>();
     /** Chosen once, so that a chunk's records without a key share a batch. */
     let sticky: number | null = null;
@@ -216,17 +216,18 @@ export class StreamRun<Piece> {
         continue;
       }
       try {
-        const { record, partition: requested } = item;
+        const placement = plan?.placementOf(item);
+        const { record } = placement ?? item;
+        if (placement !== undefined && placement.partitions.length > 1) {
+          this.#queue.addCopies(placement.partitions.map((target) => append(target, record)));
+          continue;
+        }
+        const requested = placement?.partitions[0] ?? item.partition;
         const partition =
           requested === null && record.key === null
             ? (sticky ??= partitionFor(this.#producer, topic, record, null))
             : partitionFor(this.#producer, topic, record, requested);
-        if (plan === undefined || !(needsPlan(item) || plan.partitionsOf(item)))
-          this.#queue.add(append(partition, record));
-        else {
-          const submissions = (plan.partitionsOf(item) ?? [partition]).map((target) => append(target, record));
-          this.#queue.addPlanned(submissions, plan.warningOf(item));
-        }
+        this.#queue.add(append(partition, record));
       } catch (error) {
         this.#queue.addError(problemOfRecord(error));
       }

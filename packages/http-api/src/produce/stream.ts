@@ -48,8 +48,7 @@ export async function produceStream<Piece>(
     throw new ProblemError({ ...problem, error: problem, records, taken, truncated: streamError !== null, receipts });
   }
   if (output instanceof Totals) {
-    const { warning } = output;
-    return reply.send({ topic: write.topic.name, records, taken, failed: 0, offsets: output.ranges(), warning, hint });
+    return reply.send({ topic: write.topic.name, records, taken, failed: 0, offsets: output.ranges(), hint });
   }
   const out = output.start();
   if (problem === null) {

@@ -13,10 +13,9 @@ const span = (partition: number, first: number, last = first) => ({
 test("adjacent offsets form one range, and a tombstone's copies count as one record", () => {
   const totals = new Totals();
   totals.written(0, at(2, 5));
-  totals.written(1, { ...at(2, 6), copies: [at(1, 3)], warning: "first" });
-  totals.written(2, { ...at(2, 8), warning: "second" });
+  totals.written(1, { ...at(2, 6), copies: [at(1, 3)] });
+  totals.written(2, at(2, 8));
   expect(totals.ranges()).toEqual([span(1, 3), span(2, 5, 6), span(2, 8)]);
-  expect(totals.warning).toBe("first");
 });
 
 test("1,000 ranges are listed", () => {

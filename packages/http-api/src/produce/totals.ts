@@ -9,11 +9,8 @@ type Range = { -readonly [Member in keyof ProducedRange]: ProducedRange[Member] 
 
 export class Totals implements ReceiptSink {
   readonly #ranges = new Map<number, Range[]>();
-  /** The first. */
-  warning: string | undefined;
 
   written(_n: number, metadata: RecordMetadata): void {
-    this.warning ??= metadata.warning;
     this.#addToRanges(metadata);
     if (metadata.copies !== undefined) for (const copy of metadata.copies) this.#addToRanges(copy);
   }

@@ -28,13 +28,8 @@ export const WriteQuery = querySchema({
   key: Type.String({
     description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
   }),
-  locate_keys: Type.Boolean({
-    description:
-      "send each tombstone without a partition to the partitions that hold its key; by default, only on a " +
-      "compacted topic",
-  }),
   follow_keys: Type.Boolean({
-    description: "send each keyed record without a partition to the one that the topic's producers use for its key",
+    description: "look up the partition of each key; by default for tombstones, and in a compacted topic",
   }),
   check_schema: Type.Boolean({ description: "Vitrine-Warning reports plain values in a topic with a schema" }),
   auto_create: Type.Boolean({ description: "false: a missing topic is a 404" }),
@@ -103,9 +98,8 @@ export interface WriteOptions {
   readonly writerName: string;
   /** Whether the caller has disconnected without a response. */
   readonly shouldWithdraw: (() => boolean) | undefined;
-  /** Undefined: only on a compacted topic. */
-  readonly locatesKeys: boolean | undefined;
-  readonly followsKeys: boolean;
+  /** Undefined: for tombstones, and in a compacted topic (TB1). */
+  readonly followsKeys: boolean | undefined;
   readonly condition?: Condition;
 }
 
@@ -124,11 +118,10 @@ export function writeOptions(
     partition,
     key: key === undefined ? null : Buffer.from(key),
     delayMs: query.delay_ms ?? 0,
-    locatesKeys: query.locate_keys,
     writerName,
     // With acks=0, the caller does not wait for the outcome, and will not retry.
     shouldWithdraw: connection === undefined || acks === "0" ? undefined : () => connection.destroyed,
-    followsKeys: query.follow_keys === true,
+    followsKeys: query.follow_keys,
   };
 }
 

@@ -22,7 +22,7 @@ export function envelopeLine(
   if (value === null) members.push('"value":null,"tombstone":true');
   else {
     const { json, encoding } = valueText(value, isUtf8(value) ? (isExactInline(value) ? "auto" : "text") : "base64");
-    // `vitrine produce` rejects "value":null, which looks like a tombstone.
+    // "value":null would be a tombstone.
     members.push(json === "null" ? '"value_text":"null"' : `"${MEMBER[encoding]}":${json}`);
   }
   return `{${members.join(",")}}\n`;

@@ -1,21 +1,19 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
-import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply, splitKeyWarning } from "@vitrine/api";
+import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
-import Type, { type Static } from "typebox";
+import Type from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
-import { matchesTag } from "../http/etag.ts";
+import { hasVersion } from "../http/etag.ts";
 import { acceptsGzip, COMPRESSED_BYTES_MIN, writeCompressed } from "../http/compression.ts";
 import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
-import { readConsistently } from "../latest/consistent-read.ts";
-import type { LatestQuery as StateQuery } from "../latest/latest-reader.ts";
-import { LatestStates } from "../latest/latest-states.ts";
 import { type LatestRecord, reportHidden } from "../latest/latest-table.ts";
+import { readState } from "../latest/read-state.ts";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
@@ -43,7 +41,6 @@ const LatestQuery = querySchema({
   partitions: ReadQuery.properties.partitions,
   value_format: ReadQuery.properties.value_format,
 });
-type LatestQuery = Static<typeof LatestQuery>;
 
 const LatestReply = Type.Object({
   records: ReadReply.properties.records,
@@ -53,17 +50,9 @@ const LatestReply = Type.Object({
     }),
   ),
   key_ids: ReadReply.properties.key_ids,
-  warning: Type.Optional(Type.String({ description: "a key is in several partitions" })),
+  warning: Type.Optional(Type.String({ description: "on Apache Kafka: a key is in several partitions" })),
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
-
-/** One for each cluster that the process serves, although the route is registered under several prefixes. */
-const statesByCluster = new WeakMap<object, LatestStates>();
-
-function statesOf({ tails, closing }: RequestContext): LatestStates {
-  if (!statesByCluster.has(tails.all)) statesByCluster.set(tails.all, new LatestStates(closing));
-  return statesByCluster.get(tails.all)!;
-}
 
 export function latestRoute(routes: RouteList, gate: TailGate): void {
   addRoute(routes, "GET", "/topics/:topic/latest", {
@@ -102,7 +91,11 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
         const { hidden, splitKey } = reportHidden(
           positions.size > 1 ? all.filter(({ key }) => keys === null || hasKey(keys, key)) : [],
         );
-        const warning = splitKey === undefined ? undefined : splitKeyWarning(topic.name, splitKey);
+        const warning =
+          splitKey === undefined || !context.engine.isAttached
+            ? undefined
+            : `the key ${JSON.stringify(splitKey)} is in several partitions of ${topic.name}, so Apache Kafka's ` +
+              "compaction can bring an old value back; give all producers one partitioner (librdkafka: murmur2_random)";
         const hiddenPages = selectedJson(context, topic.name, format, hidden, null);
         const pages = selectedJson(context, topic.name, format, records, keys);
         // Read before the response starts, so that an unavailable registry gets an error status.
@@ -131,29 +124,6 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
         }
       });
     },
-  });
-}
-
-/** As in a write, the quotes of a single version are optional, and `*` stands for any value. */
-function hasVersion(ifNoneMatch: string | undefined, version: string): boolean {
-  if (ifNoneMatch === undefined || (ifNoneMatch === "*" && version === ABSENT_VERSION)) return false;
-  return ifNoneMatch === version || matchesTag(ifNoneMatch, `"${version}"`, "weak");
-}
-
-function readState(context: RequestContext, wanted: StateQuery, query: LatestQuery, signal: AbortSignal) {
-  const states = statesOf(context);
-  // Beside `key`, a prefix can only exclude that key.
-  if (query.key === undefined || !query.key.startsWith(query.key_prefix ?? ""))
-    return states.read(context, wanted, signal);
-  return readConsistently({
-    engine: context.engine,
-    topic: wanted.topic,
-    key: Buffer.from(query.key),
-    partitions: query.partitions === undefined ? undefined : wanted.partitions,
-    keepsStored: wanted.keepsStored === true,
-    signal,
-    readStable: (topic) =>
-      states.read(context, { ...wanted, topic, partitions: listedPartitions(topic, query.partitions) }, signal),
   });
 }
 

@@ -18,8 +18,7 @@ const tombstones: Alternative = (fields, { params }, root) => {
   const partition = (fields.find(([name]) => name === "partition")?.[1] ?? inPath) as string | number | undefined;
   if (partition !== undefined && !/^\d{1,10}$/.test(String(partition))) return null;
   const path = `${root}/topics/${encodeURIComponent(topic)}`;
-  // Without locate_keys, the tombstone of an uncompacted topic would miss a key that is not in its hash's partition.
-  const target = partition === undefined ? `${path}/records?locate_keys=1` : `${path}/partitions/${partition}/records`;
+  const target = partition === undefined ? `${path}/records` : `${path}/partitions/${partition}/records`;
   const keys = selectors.flatMap(([, value]) => value).map(keyOf);
   if (keys.length === 0 || keys.length > KEYS_SHOWN_MAX || keys.includes(null))
     return `${PURPOSE}: POST [{"key":KEY,"tombstone":true},...] to ${target}`;

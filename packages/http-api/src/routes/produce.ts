@@ -12,7 +12,7 @@
  *
  * 1. `produceValues` or `produceRecords` turns the body into records.
  * 2. `prepareAndProduce` creates the topic, and encodes the records with their schema.
- * 3. `produceAllowed` applies a page token's limits, a condition and the placement of tombstones.
+ * 3. `produceAllowed` applies a page token's limits, a condition and the lookup of keys.
  * 4. `produceBatches` gives the records to the caller's `Producer`, and responds with their offsets.
  *
  * That is the most frequent request, so its path avoids `request.engine` and `request.context`, which are built on
@@ -49,8 +49,7 @@ import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { missingSchemaWarning } from "../schemas/missing-schema.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
-import { rejectParameter } from "../http/query.ts";
-import { needsPlan, planTombstones, PRODUCER_SEQ_OBSTACLE } from "../tombstones/tombstone-plan.ts";
+import { needsPlan, planPlacement } from "../placement/placement-plan.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, BYTES, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
@@ -135,8 +134,7 @@ function optionsOf(request: WriteRequest): WriteOptions {
   const condition = readCondition(request, topic, request.headers["if-match"], request.headers["if-none-match"]);
   if (condition === undefined) return partition === options.partition ? options : { ...options, partition };
   if (options.acks !== "all") rejectCondition(`an election could undo a write with acks=${options.acks}`, "omit acks");
-  if (options.followsKeys || options.locatesKeys === false)
-    rejectCondition("a conditional write chooses its partitions itself", "omit follow_keys and locate_keys");
+  if (options.followsKeys === false) rejectCondition("a condition needs a lookup of its key", "omit follow_keys");
   return { ...options, partition, condition };
 }
 
@@ -253,18 +251,19 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
 }
 
 /** The last step before the producer, which every buffered write passes. A page token may write only its own keys. */
-function produceAllowed(request: WriteRequest, reply: FastifyReply, given: BufferedWrite) {
+export function produceAllowed(request: FastifyRequest, reply: FastifyReply, given: BufferedWrite) {
   const check = pageWriteCheck(request.identity, given.topic.name);
   let write =
     check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
   if (write.options.condition !== undefined) write = conditional(request, write, write.options.condition);
   request.identity.chargeBatch?.(write.records.length);
-  if (write.options.followsKeys || write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
+  if (needsPlan(request.services, write.topic, write.records, write.options.followsKeys))
+    return produceWithLookup(request, reply, write);
   return produceBatches(request.services.producer, reply, write);
 }
 
 /** Sends the write through the conditional writer, which stores it only if its key has the expected version. */
-function conditional({ identity: caller, services }: WriteRequest, write: BufferedWrite, condition: Condition) {
+function conditional({ identity: caller, services }: FastifyRequest, write: BufferedWrite, condition: Condition) {
   if (write.identity?.kind === "producer")
     rejectCondition("Producer-Seq applies to one partition, but a condition chooses its own", "use Idempotency-Key");
   const send: BufferedWrite["send"] = async (delivery, [record], identity) => {
@@ -280,16 +279,12 @@ function conditional({ identity: caller, services }: WriteRequest, write: Buffer
 }
 
 /**
- * A tombstone deletes a key only in the partition that it is written to. After a topic has gained partitions, or if a
- * client uses another partitioner, the key's old value may be in a partition that its hash no longer selects. The plan
- * therefore looks up where the key is, and writes there too.
+ * After a topic has gained partitions, or if a client uses another partitioner, a key may be in a partition that its
+ * hash does not select. The plan looks up where it is, so that a value replaces it and a tombstone deletes it.
  */
-async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
-  // The client counts its sequence for the partition that it expects.
-  const obstacle = write.identity?.kind === "producer" ? PRODUCER_SEQ_OBSTACLE : undefined;
-  if (write.options.followsKeys && write.identity)
-    rejectParameter("?follow_keys", "cannot be used in an idempotent write", "specify the partitions instead");
-  const plan = await planTombstones(request, write.topic, write.records, { ...write.options, obstacle });
+async function produceWithLookup(request: FastifyRequest, reply: FastifyReply, write: BufferedWrite) {
+  const hasSequence = write.identity?.kind === "producer";
+  const plan = await planPlacement(request, write.topic, write.records, { ...write.options, hasSequence });
   return produceBatches(request.services.producer, reply, write, plan);
 }
 
@@ -302,6 +297,14 @@ export async function readWholeBody({ raw, services }: FastifyRequest, limits: H
 }
 
 type Value = Pick<NewRecord, "value" | "headers">;
+
+/** Reads a body that is one value, whatever its type. */
+export async function readOneValue(request: FastifyRequest, type: MediaType, limits: HttpLimits): Promise<Value> {
+  const given = await readWholeBody(request, limits);
+  const body = isJsonType(type) ? toUtf8(given, type.charset) : given;
+  await chargeRequest(request.raw, valueExpansion(body));
+  return valueOf(request, type, body);
+}
 
 /** How many copies of each record the later steps make, which the request is charged for before it is parsed. */
 function listOptions({ identity, query }: WriteRequest, { delayMs, followsKeys }: WriteOptions) {
@@ -318,13 +321,15 @@ function chargeList({ identity, raw }: WriteRequest, list: Expansion): Promise<v
 const isJsonType = ({ name }: MediaType) => name === "application/json" || name.endsWith("+json");
 
 /** One value, or the events of a batch. A JSON body must be UTF-8. */
-function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array): Value[] {
+function valuesOf(request: FastifyRequest, type: MediaType, body: Uint8Array): Value[] {
+  if (type.name !== EVENT_BATCH) return [valueOf(request, type, body)];
+  const { events, type: each } = eventsOfBatch(body);
+  return events.map((value) => ({ value, headers: [{ key: "content-type", value: Buffer.from(each) }] }));
+}
+
+function valueOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array): Value {
   const isJson = isJsonType(type);
   const attributes = attributesIn(headers);
-  if (type.name === EVENT_BATCH) {
-    const { events, type: each } = eventsOfBatch(body);
-    return events.map((value) => ({ value, headers: [{ key: "content-type", value: Buffer.from(each) }] }));
-  }
   const isPlain = DEFAULT_TYPES.has(type.name);
   // A CloudEvent's content type is an attribute, and is always stored. Plain JSON and binary values do not need the
   // header.
@@ -333,12 +338,10 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
   const isConverted = isJson && type.charset !== null && type.charset !== "utf-8";
   const storedType = isConverted ? contentType.replace(/charset="?[^";]*"?/i, "charset=utf-8") : contentType;
   const isWithoutData = isPlain && isEvent(headers) && body.length === 0;
-  return [
-    {
-      value: isWithoutData ? null : isJson ? jsonValue(body) : body,
-      headers: [...(storesType ? [{ key: "content-type", value: Buffer.from(storedType) }] : []), ...attributes],
-    },
-  ];
+  return {
+    value: isWithoutData ? null : isJson ? jsonValue(body) : body,
+    headers: [...(storesType ? [{ key: "content-type", value: Buffer.from(storedType) }] : []), ...attributes],
+  };
 }
 
 const IMPLICIT_TYPES = new Set(["application/json", "application/octet-stream"]);

@@ -72,13 +72,13 @@ export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
       if (broker)
         return gate.count(reply, () => forwardToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
       const services = { engine, producer, topics, producers, caller: request };
-      const { ranges, warning } = await runTransaction(services, transaction, {
+      const ranges = await runTransaction(services, transaction, {
         members: await identitiesOf(sessions, transaction),
         timeoutMs,
         writerName: request.writerName,
         isWanted: () => !request.raw.socket.destroyed,
       });
-      return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets), warning };
+      return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets) };
     },
   });
 }

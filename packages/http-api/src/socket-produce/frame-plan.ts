@@ -16,14 +16,13 @@ import { problemOfGroup, rangeOf, validateBatch, versionOf } from "../produce/bu
 import { type BatchResult, partlyStored } from "../produce/incomplete-write.ts";
 import { withDelay } from "../produce/write-options.ts";
 import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
-import { needsPlan, type TombstonePlan } from "../tombstones/tombstone-plan.ts";
+import type { PlacementPlan } from "../placement/placement-plan.ts";
 import type { Part } from "./partition-batch.ts";
 
 interface WriteResult {
   readonly offsets: ProducedRange[];
   problem?: Problem;
   redirected?: true;
-  warning?: string;
   version?: string | undefined;
 }
 
@@ -40,7 +39,7 @@ export async function planFrame(
   identity: Identity,
   topic: TopicInfo,
   frame: ProduceFrame,
-  planTombstones: (envelopes: readonly Envelope[]) => Promise<TombstonePlan>,
+  planPlacement: (envelopes: readonly Envelope[]) => Promise<PlacementPlan> | undefined,
 ) {
   const withSchema = await withSchemaOf(context, topic.name, frame);
   const check = recordCheck(topic);
@@ -73,21 +72,19 @@ export async function planFrame(
       result.problem = toProblem(error);
     }
   }
-  const hasTombstones = writes.some(({ envelopes }) => envelopes.some(needsPlan));
-  const plan = hasTombstones ? await planTombstones(writes.flatMap(({ envelopes }) => envelopes)) : undefined;
+  const plan = await planPlacement(writes.flatMap(({ envelopes }) => envelopes));
   const partitionOf = ({ record: { key }, partition }: Envelope) =>
     partition ?? (key === null ? keyless : partitionOfKey(key, topic.partitions.length));
   const parts = new Map<number, Part[]>();
   for (const write of writes) {
-    const { result, envelopes } = write;
-    const problem = plan?.firstProblem(envelopes);
-    if (problem !== undefined) {
-      result.problem = problem;
+    let placed: readonly Envelope[];
+    try {
+      placed = plan?.apply(write.envelopes) ?? write.envelopes;
+    } catch (error) {
+      write.result.problem = toProblem(error);
       continue;
     }
-    const planned = plan?.apply(envelopes);
-    if (planned?.warning !== undefined) result.warning = planned.warning;
-    const own = partsOf(write, Map.groupBy(planned?.envelopes ?? envelopes, partitionOf), topic);
+    const own = partsOf(write, Map.groupBy(placed, partitionOf), topic);
     const rejections = own.map(({ part }) => validateBatch(part.records, check));
     const invalidAt = rejections.findIndex((rejection) => rejection !== null);
     if (invalidAt >= 0) own[invalidAt]!.part.settle(rejections[invalidAt]!);
@@ -126,7 +123,6 @@ function partsOf(write: Write, groups: ReadonlyMap<number, readonly Envelope[]>,
       if (outcome.ok) {
         settled.push({ partition, group, result: outcome.firstOffset });
         if (groups.size === 1 && group.length === 1) result.version = versionOf(topic, partition, records, outcome);
-        if (outcome.warning !== undefined) result.warning = outcome.warning;
         if (result.offsets.push(rangeOf(partition, records, outcome)) > 1)
           result.offsets.sort((a, b) => a.partition - b.partition);
       } else {

@@ -1,6 +1,6 @@
 /** One connection's frames on a fake clock, with a scripted producer. */
 import type { Problem, ProduceFrame } from "@vitrine/api";
-import { type Delivery, type ProduceOutcome, type Producer, WITHDRAWN } from "@vitrine/kafka-client";
+import { KeyStates, type Delivery, type ProduceOutcome, type Producer, WITHDRAWN } from "@vitrine/kafka-client";
 import { DELAY_HEADER, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { MemoryEngine } from "../../test/memory-engine.ts";
@@ -17,7 +17,7 @@ import {
 } from "../../test/write-fixtures.ts";
 import { TopicAutoCreator } from "../produce/auto-create.ts";
 import type { SessionConnection } from "../subscriptions/session-subscriptions.ts";
-import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { randomPartition } from "./frame-plan.ts";
 import { type ProduceHost, SessionProduce } from "./session-produce.ts";
 
@@ -51,6 +51,7 @@ function setUp(identity: object = {}, config: Record<string, string> = {}) {
     conditionalWriter: { write: async ({ delivery }: { delivery: Delivery }) => [unavailable(delivery)] },
     topics: new TopicAutoCreator(engine),
     cleanupPolicy: new CleanupPolicy(engine),
+    keyStates: new KeyStates(engine),
   };
   const host = { engine, context, writerName: "w", services: () => services };
   const session = new SessionProduce(connection as unknown as SessionConnection, host as unknown as ProduceHost);
@@ -107,13 +108,13 @@ test("a compacted topic rejects a write without a key, and warns about the JSON 
       to(0),
       [
         { ...to(0, 2), key: "k" },
-        { ...to(0, null), key: "k" },
+        { ...to(0, 3), key: "k" },
       ],
     ]),
   ).toMatchObject({
-    results: [{ problem: { kafka_error: "INVALID_RECORD", records: 1 } }, { warning: expect.any(String) as string }],
+    results: [{ problem: { kafka_error: "INVALID_RECORD", records: 1 } }, { offsets: [{ partition: 0 }] }],
   });
-  expect(send.mock.calls.map(([, records]) => textsOf(records))).toEqual([["2", "null"]]);
+  expect(send.mock.calls.map(([, records]) => textsOf(records))).toEqual([["2", "3"]]);
 });
 
 test("a delay becomes a header, and is rejected on Apache Kafka", async () => {

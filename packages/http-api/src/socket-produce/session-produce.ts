@@ -15,7 +15,7 @@ import { recordsExpansion } from "../body/expansion.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import { usesSchema } from "../schemas/write-with-schema.ts";
 import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
-import { planTombstones } from "../tombstones/tombstone-plan.ts";
+import { needsPlan, planPlacement } from "../placement/placement-plan.ts";
 import { hasCondition, type PartitionSender, sendConditionalParts } from "./conditional-parts.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
 import { type Part, sendParts } from "./partition-batch.ts";
@@ -129,14 +129,14 @@ export class SessionProduce {
     const topic = await this.#topicOf(pending);
     const { identity } = this.#connection;
     const { frame, services, deadlineMs } = pending;
+    const earlierWrites = () =>
+      Promise.allSettled(
+        topic.partitions.flatMap(({ partition }) => this.#lastSteps.get(`${topic.name}/${partition}`) ?? []),
+      );
     const plan = await planFrame(this.#host.context, identity, topic, frame, (envelopes) =>
-      planTombstones({ identity, services }, topic, envelopes, {
-        timeoutMs: remainingMs(deadlineMs),
-        earlierWrites: () =>
-          Promise.allSettled(
-            topic.partitions.flatMap(({ partition }) => this.#lastSteps.get(`${topic.name}/${partition}`) ?? []),
-          ),
-      }),
+      needsPlan(services, topic, envelopes)
+        ? planPlacement({ identity, services }, topic, envelopes, { timeoutMs: remainingMs(deadlineMs), earlierWrites })
+        : undefined,
     );
     return { topic, ...plan };
   }

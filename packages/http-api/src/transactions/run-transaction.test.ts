@@ -1,10 +1,10 @@
 import { ANONYMOUS } from "@vitrine/core";
-import { Admin, failureOf, KafkaError, Producer } from "@vitrine/kafka-client";
+import { KeyStates, Admin, failureOf, KafkaError, Producer } from "@vitrine/kafka-client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TOPIC, TransactionalEngine } from "../../test/transactional-engine.ts";
 import { after, failed, IDENTITY, problemFrom, textsOf, useFakeClock, written } from "../../test/write-fixtures.ts";
 import { TopicAutoCreator } from "../produce/auto-create.ts";
-import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
+import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { ProducerPool } from "./producer-pool.ts";
 import { rejectIdempotencyKey, runTransaction } from "./run-transaction.ts";
 import { parseTransactionBody } from "./transaction-body.ts";
@@ -44,7 +44,10 @@ function setUp() {
     producer: new Producer(engine),
     topics: new TopicAutoCreator(engine),
     producers: new ProducerPool(() => script as unknown as Producer, ANONYMOUS),
-    caller: { identity: IDENTITY, services: { engine, cleanupPolicy: new CleanupPolicy(engine) } },
+    caller: {
+      identity: IDENTITY,
+      services: { engine, cleanupPolicy: new CleanupPolicy(engine), keyStates: new KeyStates(engine) },
+    },
   };
   const run = (body: object, isWanted = true) => {
     const terms = { members: new Map([["g", MEMBER]]), timeoutMs: 700, writerName: "w", isWanted: () => isWanted };
@@ -64,10 +67,7 @@ test("a transaction writes batches that fit, and responds once all its records a
     engine.end(transaction, "COMMIT");
     engine.changed();
   }
-  expect(await after(1_000, result)).toEqual({
-    ranges: [at(1, 0, 1), at(1, 2), at(0, 0)],
-    warning: expect.stringContaining("null") as string,
-  });
+  expect(await after(1_000, result)).toEqual([at(1, 0, 1), at(1, 2), at(0, 0)]);
 });
 
 test("the wait for readable records ends after 2 s, or when the topic is gone", async () => {
@@ -99,7 +99,7 @@ test("each group's offsets are sent as its member, and the commit stands if they
   expect(find.mock.invocationCallOrder[0]).toBeGreaterThan(script.sendOffsets.mock.invocationCallOrder[1]!);
   expect(fetch.mock.calls).toMatchObject(["g", "h"].map((group) => [group, { timeoutMs: 10_000 }]));
   stable.reject(new Error("no coordinator"));
-  expect(await result).toEqual({ ranges: [] });
+  expect(await result).toEqual([]);
 });
 
 test("an invalid record fails the request before anything is sent", async () => {

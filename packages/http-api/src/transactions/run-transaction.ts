@@ -21,7 +21,7 @@ import { expectedProblem, ProblemError, problemOf, throwProblem, rejectAs, rejec
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicAutoCreator } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
-import { needsPlan, planTombstones, type TombstoneCaller } from "../tombstones/tombstone-plan.ts";
+import { needsPlan, planPlacement, type PlacementCaller } from "../placement/placement-plan.ts";
 import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
 import { untilReadable, type WrittenRange } from "./until-readable.ts";
@@ -34,7 +34,7 @@ export interface TransactionServices {
   readonly producer: Producer;
   readonly topics: TopicAutoCreator;
   readonly producers: ProducerPool;
-  readonly caller: TombstoneCaller;
+  readonly caller: PlacementCaller;
 }
 
 /** The records of one partition, in the order of the body. */
@@ -58,8 +58,8 @@ export async function runTransaction(
   services: TransactionServices,
   { records, offsets }: Pick<TransactionBody, "records" | "offsets">,
   { members, timeoutMs, writerName, isWanted }: TransactionTerms,
-): Promise<{ readonly ranges: readonly WrittenRange[]; readonly warning: string | undefined }> {
-  const { parts, warning } = await partsOf(services, records, timeoutMs);
+): Promise<readonly WrittenRange[]> {
+  const parts = await partsOf(services, records, timeoutMs);
   const { engine, producers } = services;
   const ranges = await producers.lend(async (producer) => {
     let written: readonly WrittenRange[];
@@ -90,16 +90,15 @@ export async function runTransaction(
     ([group, of]) => new Admin(engine).fetchStableOffsets(group, { only: byTopic(of), timeoutMs: SETTLED_MS }),
   );
   await Promise.allSettled([...settled, untilReadable(engine, ranges)]);
-  return { ranges, warning };
+  return ranges;
 }
 
 async function partsOf(
   { producer, topics, caller }: TransactionServices,
   records: readonly AddressedEnvelope[],
   timeoutMs: number,
-): Promise<{ readonly parts: readonly Part[]; readonly warning: string | undefined }> {
+): Promise<readonly Part[]> {
   const parts: Part[] = [];
-  let warning: string | undefined;
   for (const [name, envelopes] of Map.groupBy(records, (record) => record.topic)) {
     const wanted = envelopes.map(({ partition }) => partition);
     const topic = await awaitPartitions(caller.services.engine, await topics.topicFor(name, timeoutMs), wanted);
@@ -109,16 +108,16 @@ async function partsOf(
       if (failure)
         throwProblem({ ...problemOf(failure), detail: `${pointer}: ${failure.message}; nothing was written` });
     }
-    const plan = envelopes.some(needsPlan) ? await planTombstones(caller, topic, envelopes, { timeoutMs }) : undefined;
-    const planned = plan?.apply(envelopes);
-    warning ??= planned?.warning;
-    const byPartition = Map.groupBy(planned?.envelopes ?? envelopes, ({ record, partition }) =>
+    const placed = needsPlan(caller.services, topic, envelopes)
+      ? (await planPlacement(caller, topic, envelopes, { timeoutMs })).apply(envelopes)
+      : envelopes;
+    const byPartition = Map.groupBy(placed, ({ record, partition }) =>
       partitionFor(producer, topic, record, partition),
     );
     for (const [partition, of] of byPartition)
       parts.push({ topic, partition, records: of.map(({ record }) => record) });
   }
-  return { parts, warning };
+  return parts;
 }
 
 /** The timeout applies to each batch. */

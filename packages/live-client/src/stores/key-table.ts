@@ -27,8 +27,6 @@ interface Slots<Value> {
 }
 
 export class KeyTable<Value> {
-  /** The first key whose value was hidden by a record of another partition. */
-  splitKey: string | undefined;
   /** For a key in several partitions: the last record of each, in the order of LV1. */
   readonly #split = new Map<string, ConsumerRecord<Value>[]>();
   readonly #tombstones = new Map<string, ConsumerRecord<Value>>();
@@ -125,7 +123,6 @@ export class KeyTable<Value> {
         key,
         records.sort((a, b) => b.timestampMs - a.timestampMs || a.partition - b.partition),
       );
-      if (records.some(({ text }, at) => at > 0 && text !== null)) this.splitKey ??= key;
     } else this.#split.delete(key);
     const [first, current] = [records[0], this.get(key)];
     const shown = first?.text === null ? undefined : first;

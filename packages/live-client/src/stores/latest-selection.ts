@@ -2,13 +2,12 @@
  * The latest record of each selected key, shared by the stores that select the same. It loads them, follows from there,
  * and loads again if it may have missed one. SPEC.md has its states as a table.
  */
-import { type Cursor, parseCursor, parseVersion, splitKeyWarning } from "@vitrine/api";
+import { type Cursor, parseCursor, parseVersion } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import type { ConsumerRecord, Gap, LatestState, Problem, RecordsClient } from "../browser-types.ts";
 import { activityOf } from "../client-activity.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { scopeOf } from "../snapshot-scope.ts";
-import { warnOnce } from "../warnings.ts";
 import { furtherThan, isBeyond, offsetAt } from "./cursor-offsets.ts";
 import { KeyTable } from "./key-table.ts";
 import { OwnWrites } from "./own-writes.ts";
@@ -211,11 +210,9 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
   }
 
   onRecords(records: readonly ConsumerRecord[]): void {
-    const { splitKey } = this.#table;
     const key = this.#isFollowing && this.#cursor.includes(",") ? this.onlyKey : undefined;
     const before = key === undefined ? undefined : (this.#table.recordsOf(key)[0] ?? records[0]);
     this.#table.add(records);
-    if (this.#table.splitKey !== splitKey) warnOnce(splitKeyWarning(this.#topic, this.#table.splitKey!));
     // A single key starts without the records that its newest one hides, and one of them may now count.
     if (before && records.at(-1)!.timestampMs < before.timestampMs) this.#load();
     if (this.#sync.name !== "backlog") return;

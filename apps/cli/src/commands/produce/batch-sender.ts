@@ -38,8 +38,6 @@ export class BatchSender {
   readonly totals: ProduceTotals = { written: 0, rejected: 0, unconfirmed: 0, last_line: 0, errors: [] };
   /** Offset of the last record written to each partition. */
   readonly lastOffsets = new Map<number, number>();
-  /** The first warning, and the number of records that have one. */
-  warning: { readonly line: number; readonly message: string; records: number } | null = null;
   readonly #api: ClusterApi;
   readonly #path: string;
   readonly #query: NonNullable<CallOptions["query"]>;
@@ -101,12 +99,12 @@ export class BatchSender {
 
   async #sendAlone(body: string): Promise<ReceiptLine[]> {
     const options = { body, contentType: "application/json", query: this.#query };
-    const { offsets, warning } = await this.#api.json<ProduceReply>("POST", this.#path, options);
+    const { offsets } = await this.#api.json<ProduceReply>("POST", this.#path, options);
     const [first, ...copies] = offsets.map(({ partition, last_offset: offset }) => ({ partition, offset }));
-    return [{ n: 0, ...first, copies, ...(warning && { warning }) }];
+    return [{ n: 0, ...first, copies }];
   }
 
-  #count({ n, error, records = 1, partition, offset, last_offset, copies, warning }: ReceiptLine, line: number): void {
+  #count({ n, error, records = 1, partition, offset, last_offset, copies }: ReceiptLine, line: number): void {
     const { totals } = this;
     if (error !== undefined) {
       // Without `n` the request was cut off; records without a receipt count as unconfirmed.
@@ -118,7 +116,6 @@ export class BatchSender {
       totals.written += records;
       this.lastOffsets.set(partition, last_offset ?? offset);
       for (const copy of copies ?? []) this.lastOffsets.set(copy.partition, copy.offset);
-      if (warning !== undefined) (this.warning ??= { line, message: warning, records: 0 }).records += records;
     }
   }
 }

@@ -67,8 +67,6 @@ function envelopeFields(line: Buffer, options: InputOptions): Map<string, string
   const unknown = [...fields.keys()].find((name) => !FIELDS.has(name));
   if (unknown !== undefined)
     throw new CommandError(`unknown field ${JSON.stringify(unknown)}; the fields are ${ENVELOPE_MEMBERS.join(", ")}`);
-  if (fields.get("value") === "null" && !fields.has("tombstone"))
-    throw new CommandError('"value":null is ambiguous; add "tombstone":true, or use "value_text":"null"');
   if (fields.has("schema") && options.schema === undefined)
     throw new CommandError("the value was decoded; pass --schema to encode it again, or consume without --decode");
   const keyJson = fields.get("key_json");

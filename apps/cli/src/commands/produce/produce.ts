@@ -42,11 +42,7 @@ export async function produce(api: ClusterApi, topic: string, options: ProduceOp
       warn(error.message.replace(/^\?(key_)?schema=/, (_, isKey) => (isKey ? "--key-schema " : "--schema ")));
     } else if (!isAbort(error)) throw error;
   }
-  const { totals, warning } = sender;
-  if (warning !== null) {
-    const others = warning.records > 1 ? ` and ${counted(warning.records - 1, "other record")}` : "";
-    warn(`line ${warning.line}${others}: ${warning.message}`);
-  }
+  const { totals } = sender;
   for (const error of totals.errors) {
     const namesLine = isCsv && error.message.includes(`line ${error.line} `);
     warn(namesLine ? error.message : `line ${error.line}: ${error.message}`);
@@ -61,11 +57,7 @@ export async function produce(api: ClusterApi, topic: string, options: ProduceOp
   }
   const last_offsets = Object.fromEntries(sender.lastOffsets);
   if (isComplete || options.json)
-    await print(
-      options,
-      { topic, complete: isComplete, ...totals, last_offsets, ...(warning && { warning }) },
-      `${escapeText(written)}.`,
-    );
+    await print(options, { topic, complete: isComplete, ...totals, last_offsets }, `${escapeText(written)}.`);
 }
 
 function checkOptions({ format = "lines", keySeparator, crlf, tombstone, keepPartition }: ProduceOptions): void {

@@ -34,7 +34,7 @@ export interface ImportReport {
   readonly lastLine: number;
   /** Why the phase is `failed`. */
   readonly error: string | null;
-  /** The first warning about the file, or about a written record with its line. */
+  /** The first warning about the file. */
   readonly warning: string | null;
 }
 
@@ -91,7 +91,6 @@ export async function importFile(
         failures,
         progress,
         lastLine: records.at(-1)!.line,
-        warning: report.warning ?? outcome.warning,
       });
       if (outcome.error !== null) throw new Error(outcome.error);
       if (failures.length >= REJECTIONS_MAX && progress < 1)
@@ -127,7 +126,6 @@ interface Receipt {
   /** Absent: the error ended the request. */
   readonly n?: number;
   readonly error?: Problem;
-  readonly warning?: string;
 }
 
 async function writeBatch(
@@ -135,7 +133,7 @@ async function writeBatch(
   columns: readonly string[],
   options: ImportOptions,
   produce: Produce,
-): Promise<{ written: number; failures: Failure[]; error: string | null; warning: string | null }> {
+): Promise<{ written: number; failures: Failure[]; error: string | null }> {
   const sent = records.filter((record) => "body" in record);
   const failures = records.flatMap((record) =>
     "error" in record ? { line: record.line, reason: record.error, isRejected: true } : [],
@@ -157,11 +155,9 @@ async function writeBatch(
     requestFailure = { reason: explain(error).text, isRejected };
   }
   let error: string | null = null;
-  let warning: string | null = null;
   for (const [n, { line }] of sent.entries()) {
     const receipt = receipts.get(n);
     const problem = receipt?.error;
-    if (receipt?.warning !== undefined) warning ??= `Line ${line}: ${receipt.warning}.`;
     if (receipt !== undefined && problem === undefined) continue;
     const failure =
       problem === undefined ? requestFailure : { reason: problemText(problem), isRejected: wroteNothing(problem) };
@@ -173,7 +169,6 @@ async function writeBatch(
     written: records.length - failures.length,
     failures: failures.toSorted((a, b) => a.line - b.line),
     error,
-    warning,
   };
 }
 

@@ -79,7 +79,8 @@ function keyAndValue(envelope: string): string[] {
   const members = memberSlices(envelope, 0);
   const base64 = (name: string) => (members.has(name) ? `(base64) ${unquoted(members.get(name)!)}` : null);
   const key = members.get("key") ?? "null";
-  const value = members.get("tombstone") === "true" ? "(tombstone)" : members.get("value");
+  const value =
+    members.get("tombstone") === "true" || members.get("value") === "null" ? "(tombstone)" : members.get("value");
   return [
     base64("key_b64") ?? (key === "null" ? "(none)" : unquoted(key)),
     base64("value_b64") ?? value ?? unquoted(members.get("value_text") ?? '""'),

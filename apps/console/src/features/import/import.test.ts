@@ -159,10 +159,6 @@ describe("a run", () => {
     expect(await warningWith({})).toBeNull();
     expect(await warningWith({ types: "infer", schema: "latest" })).toBeNull();
   });
-  test("IM6 a record with a warning counts as written, and the warning names its line", async () => {
-    const report = await run(numbers(2), () => Promise.resolve('{"n":0}\n{"n":1,"warning":"the key may remain"}\n'));
-    expect(report).toMatchObject({ phase: "done", written: 2, warning: "Line 2: the key may remain." });
-  });
 
   test("IM6 a lost response leaves its batch unconfirmed and ends the import", async () => {
     let requests = 0;

@@ -81,7 +81,8 @@ function headersText(headers: Draft["headers"]): string {
 function valueText(value: Part): string {
   if (value.format === "null") return `"value":null,"tombstone":true`;
   if (isBinary(value)) return `"value_b64":"${base64Of(value)}"`;
-  // `value` would lose the whitespace around the JSON, and line breaks would split the curl command.
-  const isInline = value.format === "json" && !/^\s|\s$|[\r\n]/.test(value.text);
+  // `value` would lose the whitespace around the JSON, line breaks would split the curl command, and null would
+  // be a tombstone.
+  const isInline = value.format === "json" && !/^\s|\s$|[\r\n]|^null$/.test(value.text);
   return isInline ? `"value":${value.text}` : `"value_text":${JSON.stringify(value.text)}`;
 }

@@ -15,7 +15,6 @@ export interface Receipt {
         readonly ok: true;
         /** Empty with acks=0. A tombstone may be written to several partitions. */
         readonly written: readonly { readonly partition: number; readonly offset: number }[];
-        readonly warning: string | null;
       }
     | { readonly ok: false; readonly title: string; readonly text: string };
 }
@@ -37,9 +36,7 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
           data-ok={receipt.outcome.ok}
           className="flex items-start gap-2.5 px-4 py-2 text-sm"
         >
-          {receipt.outcome.ok && receipt.outcome.warning !== null ? (
-            <TriangleAlert aria-hidden size={15} className="mt-0.5 shrink-0 text-warn" />
-          ) : receipt.outcome.ok ? (
+          {receipt.outcome.ok ? (
             <CircleCheck aria-hidden size={15} className="mt-0.5 shrink-0 text-good" />
           ) : (
             <CircleX aria-hidden size={15} className="mt-0.5 shrink-0 text-bad" />
@@ -60,11 +57,6 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
                     </Link>
                   </p>
                 ))}
-                {receipt.outcome.warning !== null && (
-                  <p className="text-warn" data-testid="receipt-warning">
-                    {upperFirst(receipt.outcome.warning)}.
-                  </p>
-                )}
               </>
             ) : (
               <>

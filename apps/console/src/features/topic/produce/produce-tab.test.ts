@@ -36,10 +36,7 @@ test("each field becomes its own part of the record, and the newest result comes
   const sent = { key: "k", headers: { a: "1", c: "3" } };
   expect(page.writes).toEqual([
     ["POST /topics/orders/records?follow_keys=1&timeout=10s", { ...sent, value_text: "v" }],
-    [
-      "POST /topics/orders/records?acks=1&locate_keys=1&follow_keys=1&timeout=10s",
-      { ...sent, value: null, tombstone: true },
-    ],
+    ["POST /topics/orders/records?acks=1&follow_keys=1&timeout=10s", { ...sent, value: null, tombstone: true }],
   ]);
   expect(page.text("produce-curl")).toMatch(/"partition":1,.*records\?acks=1&timeout=10s'$/);
   expect(page.texts("produce-receipt").map((text) => text.replace(/ \S+ ms.*/, ""))).toEqual([

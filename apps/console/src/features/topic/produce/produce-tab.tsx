@@ -13,7 +13,6 @@ import { CommandLine } from "../../../ui/command-line.tsx";
 import { Field, SelectField } from "../../../ui/field.tsx";
 import { Notice } from "../../../ui/notice.tsx";
 import { Panel } from "../../../ui/panel.tsx";
-import { useHasAdvanced } from "../use-has-advanced.ts";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
@@ -43,18 +42,14 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
   const value = useEncodedPart(topic, draft, "value");
   const body = key.encoded && value.encoded && envelopeText(withEncoded(draft, key.encoded, value.encoded));
   const path = `/topics/${encodeURIComponent(topic)}/records`;
-  // A table in Streams or SQL needs its tombstones in the key's partition even if the topic is not compacted.
   const locatesKey = draft.value.format === "null" && draft.partition === "" && partitions > 1;
-  // Clients hash keys differently. A new topic has no producer to follow, so a lookup could only warn.
-  const isNewTopic = useHasAdvanced(topic, "hw") === false;
   const mayRead = useDenial(onTopic("READ", topic)) === null;
   const placement =
     mayRead || partitions === 1
       ? "Goes to the partition that has this key, if one is found"
       : "Placed by Java's hash; finding the partition that other clients use requires READ";
-  const needsLookup = draft.source !== null || (draft.key.format !== "null" && mayRead && !isNewTopic);
-  const followsKey = needsLookup && draft.partition === "" && partitions > 1;
-  const lookup = { ...(locatesKey && { locate_keys: "1" }), ...(followsKey && { follow_keys: "1" }) };
+  const followsKey = draft.key.format !== "null" && draft.partition === "" && partitions > 1;
+  const lookup = followsKey ? { follow_keys: "1" } : {};
   const query = { ...(acks === "all" ? {} : { acks }), ...lookup, timeout: ackTimeout };
   const encoded = async (name: "key" | "value") => {
     const result = await encodePart(topic, draft, name);
@@ -70,7 +65,6 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
         (reply) => ({
           ok: true as const,
           written: (reply?.offsets ?? []).map(({ partition, first_offset: offset }) => ({ partition, offset })),
-          warning: reply?.warning ?? (reply as { errors?: Problem[] } | undefined)?.errors?.[0]?.detail ?? null,
         }),
         (error: unknown) => ({ ok: false as const, ...explain(error) }),
       );

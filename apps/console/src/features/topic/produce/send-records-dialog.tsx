@@ -191,7 +191,6 @@ function Progress({ run: { state, sent, error }, plan }: { run: SendRun; plan: S
           {formatInteger(sent.rejected)} rejected: {sent.reasons.join("; ")}
         </p>
       )}
-      {sent.warning !== null && <p className="text-warn">{upperFirst(sent.warning)}.</p>}
       {error !== null && <p className="text-bad">{error}</p>}
     </>
   );

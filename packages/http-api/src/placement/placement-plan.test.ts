@@ -1,17 +1,17 @@
-/** Which partitions a plan chooses. `test/tombstone-lookup.test.ts` covers its waits and limits. */
+/** Which partitions a plan chooses after a scan of Apache Kafka. `test/tombstone-lookup.test.ts` covers its waits and limits. */
 import { crc32 } from "node:zlib";
 import type { Identity } from "@vitrine/http-server";
-import { type KafkaError, sleep } from "@vitrine/kafka-client";
+import { KeyStates, type KafkaError, sleep } from "@vitrine/kafka-client";
+import type { ProblemError } from "@vitrine/operations";
 import { ApiKey, buildBatch, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { noRecords } from "../../test/memory-engine.ts";
 import { TOPIC, TransactionalEngine } from "../../test/transactional-engine.ts";
 import { after, IDENTITY, pass, range, recordOf, useFakeClock } from "../../test/write-fixtures.ts";
-import { INDEXED_KEYS_MAX } from "../shared-tail/key-lookup.ts";
 import { CleanupPolicy } from "./cleanup-policy.ts";
-import { findKeys } from "./find-keys.ts";
-import { StreamTombstones } from "./stream-tombstones.ts";
-import { needsPlan, type PlanOptions, planTombstones, PRODUCER_SEQ_OBSTACLE } from "./tombstone-plan.ts";
+import { scanForKeys } from "./scan-for-keys.ts";
+import { StreamPlacement } from "./stream-placement.ts";
+import { needsPlan, type PlanOptions, planPlacement } from "./placement-plan.ts";
 
 /** Keys that murmur2 places in partition 0 of 3, and CRC32 in partition 1. */
 const [ANN, BOB] = range(200)
@@ -27,28 +27,49 @@ const FOLLOW = { followsKeys: true };
 /** `logs` has the keys in each partition. */
 function setUp(logs: readonly (readonly (string | null)[])[], identity = IDENTITY) {
   useFakeClock();
-  const engine = new TransactionalEngine();
+  const engine = Object.assign(new TransactionalEngine(), { isAttached: true as const });
   engine.create(TOPIC, logs.length, { "cleanup.policy": "compact" });
   for (const [partition, keys] of logs.entries()) for (const key of keys) engine.write(partition, [key]);
-  const caller = { identity, services: { engine, cleanupPolicy: new CleanupPolicy(engine) } };
-  const plan = async (body: readonly (typeof VALUE)[], options: Partial<PlanOptions> = {}) => {
-    const planned = planTombstones(caller, engine.topic(TOPIC)!, body, { timeoutMs: 1_000, ...options });
-    await pass(3_000);
-    const problem = (await planned).firstProblem(body);
-    if (problem !== undefined) return { status: problem.status, detail: problem.detail };
-    const { envelopes, warning } = (await planned).apply(body);
-    return { partitions: envelopes.map(({ partition }) => partition), warning };
+  const caller = {
+    identity,
+    services: { engine, cleanupPolicy: new CleanupPolicy(engine), keyStates: new KeyStates(engine) },
   };
-  const find = (keys: readonly string[]) => after(1_000, findKeys(engine, engine.topic(TOPIC)!, keys, 1_000));
+  const plan = async (body: readonly (typeof VALUE)[], options: Partial<PlanOptions> = {}) => {
+    const planned = planPlacement(caller, engine.topic(TOPIC)!, body, { timeoutMs: 1_000, ...options });
+    await pass(3_000);
+    const result = await planned;
+    try {
+      return { partitions: result.apply(body).map(({ partition }) => partition) };
+    } catch (error) {
+      const { status, detail } = (error as ProblemError).problem;
+      return { status, detail };
+    }
+  };
+  const find = (keys: readonly string[]) => after(1_000, scanForKeys(engine, engine.topic(TOPIC)!, keys, 1_000));
   return { engine, caller, plan, find };
 }
 
-const warned = (about: string | RegExp) => expect.stringMatching(about) as string;
+const matching = (about: string | RegExp) => expect.stringMatching(about) as string;
 
-test("only a keyed tombstone without a partition and the JSON value null need a plan (TB1)", () => {
-  const others = [placed(null, null), placed(null, ANN, 0), placed("nope"), placed("nulls"), VALUE];
-  expect([TOMBSTONE, placed("null"), ...others].filter(needsPlan)).toEqual([TOMBSTONE, placed("null")]);
-});
+test.each([
+  [true, "compact", undefined, [TOMBSTONE]],
+  [false, "compact", undefined, [TOMBSTONE, VALUE]],
+  [false, "delete", undefined, [TOMBSTONE]],
+  [true, "delete", true, [TOMBSTONE, VALUE]],
+  [false, "compact", false, []],
+])(
+  "attached: %s, policy %s, follow_keys %s: which records need a plan (TB1)",
+  (isAttached, policy, follows, needed) => {
+    const { engine, caller } = setUp([]);
+    Object.assign(engine, { isAttached });
+    const records = [TOMBSTONE, VALUE, placed(null, null), placed(null, ANN, 0)];
+    for (const count of [1, 2]) {
+      engine.create(`t${count}`, count, { "cleanup.policy": policy });
+      const needs = records.filter((one) => needsPlan(caller.services, engine.topic(`t${count}`)!, [one], follows));
+      expect(needs).toEqual(count === 1 ? [] : needed);
+    }
+  },
+);
 
 test("a tombstone also goes to the existing partitions that its body writes the key to (TB2)", async () => {
   const { plan } = setUp([[], [null], [ANN]]);
@@ -56,13 +77,11 @@ test("a tombstone also goes to the existing partitions that its body writes the 
   expect(await plan(body)).toEqual({ partitions: [null, null, 1, 3, 1, 2] });
 });
 
-test("an unchecked partition gets the tombstone once if the key hashes to it, and fails it otherwise", async () => {
+test("an unchecked partition fails the records that are looked up (TB7)", async () => {
   const { engine, plan } = setUp([[], [], [ANN]]);
-  engine.setLeader(TOPIC, 0, -1);
-  expect(await plan([TOMBSTONE])).toEqual({ partitions: [0, 2] });
-  expect(await plan([VALUE, TOMBSTONE])).toEqual({ partitions: [null, 0, 2] });
   engine.setLeader(TOPIC, 1, -1);
-  expect((await plan([placed("null"), TOMBSTONE])).detail).toMatch(/partition 1 .* 1000 ms/);
+  expect((await plan([TOMBSTONE])).detail).toMatch(/partition 1 .* 1000 ms/);
+  expect(await plan([VALUE])).toEqual({ partitions: [null] });
 });
 
 test("a lookup is repeated when an unchecked partition gets a leader (TB7)", async () => {
@@ -73,8 +92,8 @@ test("a lookup is repeated when an unchecked partition gets a leader (TB7)", asy
 });
 
 test.each([
-  [11, /partitions (\d+, ){9}\d+ /],
-  [12, / 11 partitions /],
+  [10, /partitions (\d+, ){9}\d+ /],
+  [11, / 11 partitions /],
 ])("the error about a topic with %i partitions lists at most ten", async (count, listed) => {
   const { engine, plan } = setUp(range(count).map(() => []));
   for (const partition of range(count)) engine.setLeader(TOPIC, partition, -1);
@@ -82,58 +101,39 @@ test.each([
 });
 
 test.each([
-  [[[]], [TOMBSTONE], {}, { partitions: [null] }],
-  [[[], []], [placed("1", null), placed("1", ANN, 1)], {}, { partitions: [null, 1] }],
-  [
-    [[], [], [ANN]],
-    [VALUE, TOMBSTONE],
-    { obstacle: PRODUCER_SEQ_OBSTACLE },
-    { status: 422, detail: warned("Producer-Seq") },
-  ],
-])("a plan without a choice sends no request (%#)", async (logs, body, options, result) => {
-  const { engine, plan } = setUp(logs);
+  [[placed("1", null), placed("1", ANN, 1)], {}, { partitions: [null, 1] }],
+  [[VALUE], { hasSequence: true }, { partitions: [0] }],
+  [[VALUE, TOMBSTONE], { hasSequence: true }, { status: 422, detail: matching("Producer-Seq") }],
+])("a plan without a choice sends no request (%#)", async (body, options, result) => {
+  const { engine, plan } = setUp([[], [], [ANN]]);
   expect([await plan(body, { ...FOLLOW, ...options }), engine.calls]).toEqual([result, []]);
 });
 
-test("a token that may read only some keys locates those, and follows none (TB5)", async () => {
+test("a token that may read only some keys follows only those (TB5)", async () => {
   const grants = [{ operations: ["READ"], topics: [TOPIC], keyLimit: { keys: [ANN], prefixes: [] } }];
   const { plan } = setUp([[], [], [ANN, BOB]], { ...IDENTITY, recordLimit: { grants } } as unknown as Identity);
-  expect(await plan([TOMBSTONE, placed(null, BOB)])).toEqual({ status: 403, detail: warned("READ") });
+  expect(await plan([TOMBSTONE, placed(null, BOB)])).toEqual({ status: 403, detail: matching("READ") });
   expect(await plan([TOMBSTONE])).toEqual({ partitions: [2] });
-  expect(await plan([VALUE], FOLLOW)).toEqual({ partitions: [0], warning: warned("READ") });
+  expect(await plan([VALUE, placed("1", BOB)], FOLLOW)).toEqual({ partitions: [2, 0] });
 });
 
-test.each([
-  ["no evidence", [[], [], []], 0, true],
-  ["keys by murmur2", [[BOB], [], []], 0, false],
-  ["keys by CRC32, and records without a key", [[], [BOB], [null, ""]], 1, false],
-  ["mostly keys by CRC32", [[BOB], [BOB, BOB], []], 1, true],
-  ["one holder", [[], [], [ANN]], 2, false],
-  ["two holders", [[ANN], [ANN, BOB], []], 1, true],
-  ["an old holder against the recent keys", [[], [BOB], [ANN, ...range(20).map(() => null)]], 2, true],
-])("follow_keys chooses a partition from %s (TB9)", async (_, logs, partition, isUncertain) => {
-  const { plan } = setUp(logs);
-  const result = { partitions: [partition, partition], warning: isUncertain ? warned(TOPIC) : undefined };
-  expect(await plan([VALUE, TOMBSTONE], { ...FOLLOW, locatesKeys: false })).toEqual(result);
-});
-
-test("follow_keys sees earlier writes, and its choice is the fallback of a tombstone (TB3, TB9)", async () => {
+test("a lookup sees the caller's earlier writes (TB3)", async () => {
   const { engine, plan } = setUp([[], [], []]);
-  const earlierWrites = async () => engine.write(1, [BOB], true);
-  expect(await plan([TOMBSTONE], { ...FOLLOW, earlierWrites })).toEqual({ partitions: [1] });
+  const earlierWrites = async () => engine.write(1, [ANN], true);
+  expect(await plan([VALUE, TOMBSTONE], { ...FOLLOW, earlierWrites })).toEqual({ partitions: [1, 1] });
 });
 
 test("a stream's wait for its own writes does not count as time for lookups (TB6)", async () => {
   const { engine, caller } = setUp([[], [], [ANN]]);
   const [stream, options] = [
-    new StreamTombstones(),
+    new StreamPlacement(),
     { timeoutMs: 1_000, earlierWrites: async () => void vi.advanceTimersByTime(60_000) },
   ];
   for (let chunk = 0; chunk < 2; chunk++) {
     const planned = stream.plan(caller, engine.topic(TOPIC)!, [TOMBSTONE], options);
     await pass(1);
     await pass(100);
-    expect((await planned).partitionsOf(TOMBSTONE)).toEqual([2]);
+    expect((await planned).placementOf(TOMBSTONE)?.partitions).toEqual([2]);
   }
 });
 
@@ -149,22 +149,6 @@ test("a lookup reads a long log only until it has found every key", async () => 
   const fetchCount = engine.count(ApiKey.Fetch);
   expect(await find([BOB])).toMatchObject({ unchecked: [] });
   expect(engine.count(ApiKey.Fetch) - fetchCount).toBeLessThan(fetchCount);
-});
-
-test("keys are looked up in groups in a large log, but in one scan on Apache Kafka", async () => {
-  const keys = range(INDEXED_KEYS_MAX + 1).map(String);
-  const { engine, find } = setUp([[]]);
-  // Compaction has removed the earlier offsets.
-  engine.log(0).end = keys.length * 2_000;
-  engine.write(0, keys);
-  const fetchCounts = [];
-  for (const isAttached of [true, false]) {
-    Object.assign(engine, { isAttached }).calls.length = 0;
-    const partitionsByKey = new Map(keys.map((key) => [key, new Set([0])]));
-    expect(await find(keys)).toEqual({ partitionsByKey, unchecked: [], unreplicated: [] });
-    fetchCounts.push(engine.count(ApiKey.Fetch));
-  }
-  expect(fetchCounts[1]).toBeGreaterThan(fetchCounts[0]!);
 });
 
 test.each<[string, (engine: TransactionalEngine) => unknown]>([
@@ -200,7 +184,7 @@ test.each([
   const { engine, caller } = setUp([[], [ANN]]);
   const earlierWrites = () => sleep(waitMs).then(() => isElected && engine.setLeader(TOPIC, 0, 1));
   const options = { timeoutMs: 1_000, shouldWithdraw: () => isGone, earlierWrites };
-  const planned = planTombstones(caller, { ...engine.topic(TOPIC)! }, [TOMBSTONE], options).then(
+  const planned = planPlacement(caller, { ...engine.topic(TOPIC)! }, [TOMBSTONE], options).then(
     () => "planned",
     (error: KafkaError) => error.failure.reason?.kind,
   );

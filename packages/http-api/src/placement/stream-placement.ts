@@ -1,7 +1,7 @@
 import { httpProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import type { Envelope } from "../body/envelope.ts";
-import { type PlanOptions, planTombstones, type TombstoneCaller, type TombstonePlan } from "./tombstone-plan.ts";
+import type { Placed } from "./place-records.ts";
+import { type PlanOptions, planPlacement, type PlacementCaller, type PlacementPlan } from "./placement-plan.ts";
 
 const ALLOWANCE_MS = 30_000;
 const OBSTACLE = httpProblem({
@@ -13,22 +13,22 @@ const OBSTACLE = httpProblem({
   retriable: true,
 });
 
-/** Plans a stream's tombstones chunk by chunk. Each chunk may cost a scan, so their total time is limited (TB6). */
-export class StreamTombstones {
+/** Plans a stream chunk by chunk. On Apache Kafka each may cost a scan, so their total time is limited (TB6). */
+export class StreamPlacement {
   readonly #startMs = performance.now();
   #spentMs = 0;
 
   async plan(
-    caller: TombstoneCaller,
+    caller: PlacementCaller,
     topic: TopicInfo,
-    chunk: readonly Pick<Envelope, "record" | "partition">[],
+    chunk: readonly Placed[],
     options: PlanOptions,
-  ): Promise<TombstonePlan> {
+  ): Promise<PlacementPlan> {
     let fromMs = performance.now();
     const otherMs = fromMs - this.#startMs - this.#spentMs;
-    const plan = await planTombstones(caller, topic, chunk, {
+    const plan = await planPlacement(caller, topic, chunk, {
       ...options,
-      obstacle: this.#spentMs > ALLOWANCE_MS + otherMs ? OBSTACLE : undefined,
+      scanObstacle: this.#spentMs > ALLOWANCE_MS + otherMs ? OBSTACLE : undefined,
       earlierWrites: async () => {
         await options.earlierWrites?.();
         fromMs = performance.now();

@@ -1,13 +1,10 @@
-/** Finds the partitions that have records with given keys, within a time limit (TB2, TB6, TB8). */
+/** Scans a topic of Apache Kafka for the partitions that have given keys, within a time limit (TB2, TB6, TB8). */
 import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type OffsetRange, TopicSearch, UNFILTERED, waitAtMost } from "@vitrine/operations";
-import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-lookup.ts";
 
 const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;
-/** Scanning this many offsets costs about as much as one index query. */
-const OFFSETS_PER_QUERY = 2_000;
 /** A frozen follower must not make every lookup hold its turn until the time limit. */
 const REPLICATION_WAIT_MS = 2_000;
 
@@ -31,7 +28,7 @@ export function keyText(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
 }
 
-export async function findKeys(
+export async function scanForKeys(
   engine: Engine,
   topic: TopicInfo,
   keys: readonly string[],
@@ -117,7 +114,7 @@ class KeyLookup {
         partitions.map((at) => [at, { from: starts.get(at)!.offset, until: ends.get(at)!.offset }]),
       );
       const lagging: number[] = [];
-      await this.#searchAll(ranges, (partition) => {
+      await this.#search(ranges, (partition) => {
         const hasAll = this.#foundCounts.get(partition) === this.#keys.length;
         if (hasAll || ends.get(partition)!.offset >= logEnds.get(partition)!) this.#checked.add(partition);
         else lagging.push(partition);
@@ -129,29 +126,14 @@ class KeyLookup {
   }
 
   /** Reports each partition whose range has been searched for all keys. */
-  async #searchAll(ranges: Ranges, onSearched: (partition: number) => void): Promise<void> {
-    const offsets = [...ranges.values()].reduce((sum, { from, until }) => sum + until - from, 0);
-    // Apache Kafka has no key index, so each group of keys would be another scan.
-    const scans = this.#engine.isAttached === true || this.#keys.length * OFFSETS_PER_QUERY > offsets;
-    const size = scans ? this.#keys.length : INDEXED_KEYS_MAX;
-    const decidedCounts = new Map<number, number>();
-    for (let at = 0; at < this.#keys.length; at += size) {
-      const keys = this.#keys.slice(at, at + size);
-      await this.#search(keys, ranges, (partition) => {
-        decidedCounts.set(partition, (decidedCounts.get(partition) ?? 0) + keys.length);
-        if (decidedCounts.get(partition) === this.#keys.length) onSearched(partition);
-      });
-    }
-  }
-
-  async #search(keys: readonly string[], ranges: Ranges, onDecided: (partition: number) => void): Promise<void> {
+  async #search(ranges: Ranges, onDecided: (partition: number) => void): Promise<void> {
     const { signal } = this.stop;
     const open = new Map(ranges);
     const foundCounts = new Map<number, number>();
     const decide = (partition: number) => {
       if (open.delete(partition)) onDecided(partition);
     };
-    let search = this.#searchOf(keys, open);
+    let search = this.#searchOf(open);
     while (open.size > 0 && !signal.aborted) {
       const step = await search.step(signal);
       if (step.kind === "failed" || signal.aborted) return;
@@ -163,13 +145,13 @@ class KeyLookup {
       let endsEarly = false;
       for (const [partition, { from }] of open) {
         const until = positions.get(partition)!.offset;
-        const hasAll = foundCounts.get(partition) === keys.length;
+        const hasAll = foundCounts.get(partition) === this.#keys.length;
         endsEarly ||= hasAll && until > from;
         if (hasAll || until <= from) decide(partition);
         else open.set(partition, { from, until });
       }
       // A key may have millions of older records.
-      if (endsEarly) search = this.#searchOf(keys, open);
+      if (endsEarly) search = this.#searchOf(open);
     }
   }
 
@@ -183,8 +165,8 @@ class KeyLookup {
     return true;
   }
 
-  #searchOf(keys: readonly string[], ranges: Ranges): TopicSearch {
-    const wanted = new Set(keys);
+  #searchOf(ranges: Ranges): TopicSearch {
+    const wanted = new Set(this.#keys);
     return new TopicSearch(this.#engine, {
       ...UNFILTERED,
       topic: this.#topic,
@@ -193,7 +175,6 @@ class KeyLookup {
       order: "newest",
       limit: Infinity,
       allows: ({ key }) => key !== null && wanted.has(keyText(key)),
-      ...keyLookup({ keys, prefixes: [] }),
       heldBytesMax: HELD_BYTES_MAX,
     });
   }

@@ -10,6 +10,7 @@ const CACHE_MS = 10_000;
 export class CleanupPolicy {
   readonly #settings: Engine;
   #defaults: { readonly configs: ReturnType<Admin["brokerConfigs"]>; readonly readMs: number } | null = null;
+  #lastDefault: string | undefined;
 
   /** `settings` reads the broker config, which a producer is usually not authorized to describe. */
   constructor(settings: Engine) {
@@ -20,14 +21,35 @@ export class CleanupPolicy {
     return (config.get(POLICY) ?? (await this.#brokerDefault(POLICY))).includes("compact");
   }
 
+  /**
+   * For the path of every keyed write, which must not wait. It is true until the broker's default has been read, and
+   * then uses the last value, which it refreshes in the background.
+   */
+  mayBeCompacted({ config }: TopicInfo): boolean {
+    const policy = config.get(POLICY);
+    if (policy !== undefined) return policy.includes("compact");
+    void this.#brokerDefaults();
+    return this.#lastDefault?.includes("compact") ?? true;
+  }
+
   async usesLogAppendTime({ config }: TopicInfo): Promise<boolean> {
     return (config.get(TIMESTAMP_TYPE) ?? (await this.#brokerDefault(TIMESTAMP_TYPE))) === "LogAppendTime";
   }
 
   async #brokerDefault(name: string): Promise<string> {
+    return (await this.#brokerDefaults()).get(`log.${name}`)?.value ?? "";
+  }
+
+  #brokerDefaults(): ReturnType<Admin["brokerConfigs"]> {
     const readMs = performance.now();
-    if (this.#defaults === null || readMs - this.#defaults.readMs >= CACHE_MS)
-      this.#defaults = { configs: new Admin(this.#settings).brokerConfigs(BROKER_SETTINGS), readMs };
-    return (await this.#defaults.configs).get(`log.${name}`)?.value ?? "";
+    if (this.#defaults !== null && readMs - this.#defaults.readMs < CACHE_MS) return this.#defaults.configs;
+    const configs = new Admin(this.#settings).brokerConfigs(BROKER_SETTINGS);
+    this.#defaults = { configs, readMs };
+    configs.then(
+      (values) => (this.#lastDefault = values.get(`log.${POLICY}`)?.value ?? ""),
+      // A failure is not cached, or it would outlast its outage.
+      () => (this.#defaults = null),
+    );
+    return configs;
   }
 }
