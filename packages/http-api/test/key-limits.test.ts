@@ -92,6 +92,8 @@ const WRITES = routesLike(/^POST .*\/(records|values)$/);
 
 test("HS9 every route and frame that accepts the token is tested here, or has no records", () => {
   const tested = new Set([...READS, ...SEARCHES, ...SINGLE_READS, ...WRITES, "GET /topics/:topic/latest"]);
+  // keys.test.ts covers these.
+  for (const route of routesLike(/\/keys\//)) tested.add(route);
   expect(routesLike(/./).filter((route) => !tested.has(route))).toEqual([
     "GET /ws",
     // It runs the same frames, and page-sessions.test.ts checks them on both transports.

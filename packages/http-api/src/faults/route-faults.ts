@@ -19,6 +19,8 @@ import {
 /** The Kafka request that each route stands for. */
 const ROUTES: readonly (readonly [RegExp, FaultRequestName])[] = [
   [/^POST \/topics\/:topic(?:\/partitions\/:partition)?\/(?:records|values)$/, "Produce"],
+  [/^(?:PUT|PATCH|DELETE) \/topics\/:topic\/keys\/:key$/, "Produce"],
+  [/^GET \/topics\/:topic\/keys\/:key$/, "Fetch"],
   [/^GET \/topics\/:topic(?:\/partitions\/:partition)?\/(?:records|values)(?:\/|$)/, "Fetch"],
   [/^(?:GET|POST) \/topics\/:topic\/(?:records\/read|values\/read|search)$/, "Fetch"],
   [/^GET \/groups\/:group\/members\/:member\/records$/, "Fetch"],

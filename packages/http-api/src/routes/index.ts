@@ -58,6 +58,7 @@ export function apiAreas(router: LazyRouter, context: HttpContext, options: Rout
   add(/\/batches$/, async (to) => (await import("./batches.ts")).batchRoutes(to, gate));
   add(/\/replica-logs$/, async (to) => (await import("./replica-logs.ts")).replicaLogRoutes(to, options));
   add(/\/latest$/, async (to) => (await import("./latest.ts")).latestRoute(to, gate));
+  add(/\/keys\//, async (to) => (await import("./keys.ts")).keyRoutes(to, context.limits, gate));
   add(/\/(contents|ready|caught-up)$/, async (to) => (await import("./assertions.ts")).assertionRoutes(to, gate));
   add(/\/(search|serdes)$/, async (to) => (await import("./search.ts")).searchRoutes(to, context, gate));
   add(/\/(decode|encode)$/, async (to) => (await import("./schema-codec.ts")).schemaCodecRoutes(to, context));

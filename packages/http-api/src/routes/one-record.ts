@@ -139,7 +139,7 @@ function valueOf(topic: TopicInfo, partition: number, { value, offset, headers }
 }
 
 /** Every value is sent as a sandboxed download, so that a browser never executes it. */
-function sendRawValue(reply: FastifyReply, name: string, record: LogRecord, value: Uint8Array) {
+export function sendRawValue(reply: FastifyReply, name: string, record: LogRecord, value: Uint8Array) {
   const stored = record.headers.findLast((header) => header.key.toLowerCase() === "content-type")?.value;
   const contentType = stored === null || stored === undefined ? "" : Buffer.from(stored).toString("latin1");
   // The stored type is validated to prevent header injection.

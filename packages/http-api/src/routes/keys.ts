@@ -1,0 +1,221 @@
+/** GET, PUT, PATCH and DELETE /topics/{topic}/keys/{key}: a topic as a map from keys to values. */
+import { ABSENT_VERSION, formatVersion, ProduceReply } from "@vitrine/api";
+import { Backoff, conditionMismatch, fail, findTopic, KafkaError, type NewRecord } from "@vitrine/kafka-client";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { ProblemError, rejectRequest } from "@vitrine/operations";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import Type, { type Static } from "typebox";
+import { onTopic } from "../access/permissions.ts";
+import { checkQuota } from "../access/quota.ts";
+import { throwIfRevoked } from "../access/revocation.ts";
+import { jsonValue } from "../body/envelope.ts";
+import { isJson } from "../body/json-scanner.ts";
+import { mediaType } from "../body/media-type.ts";
+import { type Condition, readCondition } from "../conditions/write-condition.ts";
+import { hasVersion } from "../http/etag.ts";
+import { querySchema } from "../http/query.ts";
+import { hasValueSchema, readKey, recordOfKey } from "../keys/key-state.ts";
+import { mergePatch } from "../keys/merge-patch.ts";
+import type { HttpLimits } from "../options.ts";
+import { writeIdentity } from "../produce/identity-headers.ts";
+import { WriteQuery, writeOptions } from "../produce/write-options.ts";
+import { findTopicToRead } from "../read/read-options.ts";
+import type { TailGate } from "../read/tail-gate.ts";
+import { requireRetainedState, STATE_CONFIGS } from "../socket-produce/state-topic.ts";
+import { addRoute } from "./add-route.ts";
+import { sendRawValue } from "./one-record.ts";
+import { produceAllowed, readOneValue } from "./produce.ts";
+import type { RouteList } from "./route-list.ts";
+import { bodies, ByMediaType, BYTES, replies, TopicParams } from "./schemas.ts";
+
+const PATH = "/topics/:topic/keys/:key";
+const KeyParams = Type.Object({ ...TopicParams.properties, key: Type.String({ minLength: 1 }) });
+const KeyQuery = querySchema({ timeout: WriteQuery.properties.timeout });
+const KeyHeaders = Type.Object({
+  "if-match": Type.Optional(Type.String({ description: "only if the key has this ETag" })),
+});
+const WRITE_PROBLEMS = [404, 409, 412, 422, 429, 501, 503, 504, 507];
+const BODY_PROBLEMS = [400, 413, 415, ...WRITE_PROBLEMS];
+
+type KeyRequest = FastifyRequest<{ Params: Static<typeof KeyParams>; Querystring: Static<typeof KeyQuery> }>;
+
+export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate): void {
+  const tags = ["records"];
+  const write = { tags, permission: onTopic("WRITE"), params: KeyParams, querystring: KeyQuery, headers: KeyHeaders };
+  addRoute(routes, "GET", PATH, {
+    tags,
+    operationId: "getKey",
+    permission: onTopic("READ"),
+    summary: "Get a key's value, with its version as the ETag",
+    params: KeyParams,
+    querystring: querySchema({}),
+    response: replies({ 200: new ByMediaType({ "*/*": Type.Unknown() }), 304: Type.Null() }, [404, 409, 422, 429, 503]),
+    async handler(request, reply) {
+      const { context, params } = request;
+      const topic = await findTopicToRead(context.engine, { params, query: {} }).catch((error: unknown) => {
+        if (isMissingTopic(error)) reply.header("etag", `"${ABSENT_VERSION}"`);
+        throw error;
+      });
+      checkQuota(context.engine, reply, "fetch");
+      const current = await readKey(context, topic, params.key, gate.signalOf(reply));
+      if (current === null) await hasValueSchema(context, topic.name);
+      throwIfRevoked(reply);
+      const tag = current?.tag ?? ABSENT_VERSION;
+      reply.headers({ etag: `"${tag}"`, "cache-control": "no-store" });
+      if (current === null) {
+        const detail = `the key ${JSON.stringify(params.key)} has no value in ${topic.name}`;
+        rejectRequest({ status: 404, slug: "unknown-key", title: "Unknown key", detail });
+      }
+      if (hasVersion(request.headers["if-none-match"], tag)) return reply.code(304).send();
+      return sendRawValue(reply, topic.name, current.record, current.value);
+    },
+  });
+  addRoute(routes, "PUT", PATH, {
+    ...write,
+    operationId: "putKey",
+    summary: "Set a key's value; a missing topic is created compacted",
+    body: bodies({ "application/json": {}, "*/*": BYTES }),
+    response: replies({ 200: ProduceReply }, BODY_PROBLEMS),
+    async handler(request, reply) {
+      const condition = conditionOf(request);
+      const content = await readOneValue(request, mediaType(request.headers["content-type"]), limits);
+      rejectNull(content.value);
+      const topic = await stateTopic(request, condition);
+      return writeKey(request, reply, topic, content, condition);
+    },
+  });
+  addRoute(routes, "PATCH", PATH, {
+    ...write,
+    operationId: "patchKey",
+    summary: "Apply a JSON merge patch to a key's value, and return the result; it needs READ too",
+    body: bodies({ "application/merge-patch+json": {}, "application/json": {} }),
+    response: replies({ 200: Type.Unknown() }, BODY_PROBLEMS),
+    async handler(request, reply) {
+      const condition = conditionOf(request);
+      // A patch is a conditional write, with the same requirements.
+      readCondition(request, request.params.topic, ABSENT_VERSION, undefined);
+      const { value } = await readOneValue(request, mediaType(request.headers["content-type"]), limits);
+      const patch = jsonValue(value ?? new Uint8Array(0));
+      rejectNull(patch);
+      const topic = await stateTopic(request, condition);
+      const signal = gate.signalOf(reply);
+      const merged = await inTurn(`${topic.topicId} ${request.params.key}`, () =>
+        patchKey(request, reply, { topic, patch, condition, signal }),
+      );
+      return reply.type("application/json").send(merged);
+    },
+  });
+  addRoute(routes, "DELETE", PATH, {
+    ...write,
+    operationId: "deleteKey",
+    summary: "Delete a key, in every partition that has it",
+    response: replies({ 204: Type.Null() }, WRITE_PROBLEMS),
+    async handler(request, reply) {
+      const condition = conditionOf(request);
+      const topic = await findTopic(request.context.engine, request.params.topic);
+      await writeKey(request, reply, topic, { value: null, headers: [] }, condition);
+      return reply.code(204).header("etag", `"${ABSENT_VERSION}"`).send();
+    },
+  });
+}
+
+function conditionOf(request: KeyRequest): Condition | undefined {
+  return readCondition(request, request.params.topic, request.headers["if-match"], request.headers["if-none-match"]);
+}
+
+function isMissingTopic(error: unknown): boolean {
+  return error instanceof KafkaError && error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
+}
+
+/** The JSON text null would be a value, although `"value":null` deletes a key everywhere else. */
+function rejectNull(value: Uint8Array | null): void {
+  if (value !== null && (value.length > 16 || Buffer.from(value).toString().trim() !== "null")) return;
+  const [detail, hint] = ["a key's value cannot be null", "to delete the key, send DELETE to this URL"];
+  rejectRequest({ status: 422, slug: "invalid-body", title: "Invalid body", detail, hint });
+}
+
+/** As for a store (WP9): a missing topic is created compacted, and one that would let the value expire is rejected. */
+async function stateTopic({ context, services, params, query }: KeyRequest, condition: Condition | undefined) {
+  // A write that expects a version must not create the topic.
+  if (typeof condition === "object")
+    await findTopic(context.engine, params.topic).catch((error: unknown) => {
+      if (isMissingTopic(error)) fail(conditionMismatch(params.topic, null));
+      throw error;
+    });
+  const { timeoutMs } = writeOptions(query);
+  const topic = await services.topics.topicFor(params.topic, timeoutMs, context.engine, STATE_CONFIGS);
+  await requireRetainedState(context.tails.engine, topic);
+  return topic;
+}
+
+async function writeKey(
+  request: KeyRequest,
+  reply: FastifyReply,
+  topic: TopicInfo,
+  content: Pick<NewRecord, "value" | "headers">,
+  condition: Condition | undefined,
+): Promise<object> {
+  const { context, params, query, services } = request;
+  checkQuota(services.engine, reply, "produce");
+  const records = await recordOfKey(
+    context,
+    { ...params, hasSchema: await hasValueSchema(context, topic.name) },
+    content,
+  );
+  // State must not split, even in a topic that is not compacted. On Apache Kafka, the lookup would be a scan.
+  const followsKeys = services.engine.isAttached ? undefined : true;
+  const options = { ...writeOptions(query, request.writerName, request.socket), followsKeys };
+  // A patch makes another record in each attempt.
+  const identity = request.method === "PATCH" ? null : writeIdentity(request.headers, request.principal);
+  const write = { topic, records, identity, options: condition === undefined ? options : { ...options, condition } };
+  const result = await produceAllowed(request, reply, write);
+  reply.code(200).removeHeader("location");
+  return result;
+}
+
+interface Patch {
+  readonly topic: TopicInfo;
+  readonly patch: Uint8Array;
+  readonly condition: Condition | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Reads, merges and writes on the condition that the key is unchanged. Another writer makes it start again. */
+async function patchKey(request: KeyRequest, reply: FastifyReply, { topic, patch, condition, signal }: Patch) {
+  const { context, params, query } = request;
+  const backoff = new Backoff({ timeoutMs: writeOptions(query).timeoutMs, signal });
+  for (;;) {
+    signal.throwIfAborted();
+    const current = await readKey(context, context.engine.topicById(topic.topicId) ?? topic, params.key, signal);
+    const expectedTag = typeof condition === "object" ? formatVersion(condition) : condition && ABSENT_VERSION;
+    if (expectedTag !== undefined && expectedTag !== (current?.tag ?? ABSENT_VERSION)) {
+      reply.header("etag", `"${current?.tag ?? ABSENT_VERSION}"`);
+      fail(conditionMismatch(topic.name, current?.version ?? null));
+    }
+    if (current !== null && !isJson(current.value)) {
+      const detail = `the value of key ${JSON.stringify(params.key)} in ${topic.name} is not JSON; replace it with PUT`;
+      rejectRequest({ status: 409, slug: "invalid-json", title: "The value is not JSON", detail });
+    }
+    const value = mergePatch(current?.value ?? null, patch);
+    try {
+      await writeKey(request, reply, topic, { value, headers: [] }, current?.version ?? "no-value");
+      return value;
+    } catch (error) {
+      const isOvertaken = error instanceof ProblemError && error.problem.status === 412;
+      // The random delay separates the patches of different gateways.
+      if (!isOvertaken || !(await backoff.wait(Math.random() * 10))) throw error;
+    }
+  }
+}
+
+/** The last patch of each key that has one in progress. Bounded by the requests. */
+const lastPatches = new Map<string, Promise<unknown>>();
+
+/** Of 100 simultaneous patches of one key, 99 would otherwise fail and start again, then 98, and so on. */
+function inTurn<Result>(name: string, run: () => Promise<Result>): Promise<Result> {
+  const step = lastPatches.get(name)?.then(run, run) ?? run();
+  const forget = () => lastPatches.get(name) === step && lastPatches.delete(name);
+  lastPatches.set(name, step);
+  step.then(forget, forget);
+  return step;
+}
