@@ -115,6 +115,9 @@ test("properties are normalized by their type, and unknown ones are kept and lis
     unknown: ["own.setting"],
   });
   expect([parse({ "log.cleaner.enable": "1" }).ok, parse({ "num.partitions": "many" }).ok]).toEqual([false, false]);
+  for (const name of ["log.retention.ms", "log.retention.hours", "log.cleaner.min.cleanable.ratio"])
+    for (const blank of ["", " "])
+      expect(parse({ [name]: blank })).toMatchObject({ ok: false, message: expect.stringContaining(name) });
   expect(["num.io.threads", "num.partitions", "own.setting"].filter(hasNoEffect)).toEqual(["num.io.threads"]);
 });
 

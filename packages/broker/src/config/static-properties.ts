@@ -32,9 +32,12 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
   return { ok: true, properties, unknown: [...given.keys()].filter((name) => definitionOf(name) === undefined) };
 }
 
-/** Accepts any list, even with empty items, and any finite number in JavaScript notation. An empty string is 0. */
+/**
+ * Accepts any list, even with empty items, and any finite number in JavaScript notation. JavaScript also reads a blank
+ * string as 0, which would turn `VITRINE_SET_LOG_RETENTION_MS=$UNSET` into the deletion of all records.
+ */
 function isReadable(type: ConfigDef["type"], text: string): boolean {
-  return type === "list" || (type !== "boolean" && Number.isFinite(Number(text)));
+  return type === "list" || (type !== "boolean" && text.trim() !== "" && Number.isFinite(Number(text)));
 }
 
 /** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
