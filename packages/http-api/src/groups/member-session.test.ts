@@ -182,6 +182,18 @@ describe("polling", () => {
     expect(await committed()).toEqual({ "t-0": ends[0], "t-1": ends[1] });
   });
 
+  test("a commit of {} that a poll has overtaken commits nothing (HM9)", async () => {
+    const { session, committed } = await startMember();
+    await poll(session);
+    const arrivedMs = performance.now();
+    await advance(1);
+    await poll(session);
+    await expect(session.commit(null, arrivedMs)).rejects.toMatchObject({ problem: { status: 409 } });
+    expect(await committed()).toEqual({});
+    await session.commit(null, performance.now());
+    expect(await committed()).not.toEqual({});
+  });
+
   test("commit: delivered does not commit a response that was not sent (HM9)", async () => {
     const { session, committed } = await startMember({ commit: "delivered" });
     (await session.poll(POLL)).takeBack();

@@ -6,7 +6,8 @@
  * after them, its next commit would skip them. So only a commit confirms records, and a poll repeats the rest (HM9).
  */
 import { setImmediate } from "node:timers/promises";
-import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
+import { httpProblem, type JoinGroupBody, type MemberRecordsReply, type MemberReply } from "@vitrine/api";
+import type { OffsetsByTopic, Problem } from "@vitrine/api";
 import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
@@ -22,7 +23,7 @@ import {
   sleep,
   type TopicPosition,
 } from "@vitrine/kafka-client";
-import { asOffsets } from "@vitrine/operations";
+import { asOffsets, throwProblem } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
 import type { ReadOptions } from "../read/read-options.ts";
@@ -63,6 +64,14 @@ const KEEP_ALIVE_MS = 500;
 const LOST = "the member lost this partition in a rebalance";
 const DELETED = "the topic was deleted after the member read it";
 
+const OVERTAKEN = httpProblem({
+  status: 409,
+  slug: "commit-overtaken",
+  title: "Commit overtaken",
+  detail: "nothing was committed, because the member polled again while this commit was in progress",
+  hint: "wait for a commit before the next poll, or name the offsets",
+});
+
 const gapKey = (reason: Gap["reason"], at: TopicPartition) => `${reason} ${partitionId(at)}`;
 
 export class MemberSession extends HostedMember {
@@ -79,6 +88,8 @@ export class MemberSession extends HostedMember {
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
+  /** The `performance.now()` at which the latest poll began. */
+  #polledMs = -Infinity;
   #stopWatching = () => {};
 
   constructor(engine: Engine, names: SessionNames, body: JoinGroupBody, forget: (reason: string) => void) {
@@ -155,6 +166,7 @@ export class MemberSession extends HostedMember {
   /** The next records. A new poll ends the previous one. Throws if the membership has ended. */
   async poll(options: PollOptions): Promise<PollResult> {
     const poll = ++this.#polls;
+    this.#polledMs = performance.now();
     this.#wake();
     this.keepAlive();
     const alive = setInterval(() => this.keepAlive(), KEEP_ALIVE_MS);
@@ -236,10 +248,14 @@ export class MemberSession extends HostedMember {
     if (stale) fail(notCommitted("ILLEGAL_GENERATION", this.names, stale, DELETED));
   }
 
-  /** Commits the client's offsets, or with null the records of its latest poll. */
-  async commit(named: readonly OffsetToCommit[] | null): Promise<OffsetsByTopic> {
+  /**
+   * Commits the client's offsets, or with null the records of its latest poll. If the client gave up on a slow commit
+   * and has polled again since `arrivedMs`, the latest poll is not the one that it meant, and may be lost (HM9).
+   */
+  async commit(named: readonly OffsetToCommit[] | null, arrivedMs = Infinity): Promise<OffsetsByTopic> {
     this.#checkNotEnded();
     this.keepAlive();
+    if (named === null && this.#polledMs > arrivedMs) throwProblem(OVERTAKEN);
     const lost = named?.find((at) => this.partitions.get(at).isStale);
     if (lost && this.consumer.groupState().canCommit) fail(notCommitted("ILLEGAL_GENERATION", this.names, lost, LOST));
     return this.commitAsOwner(named ?? this.positions());

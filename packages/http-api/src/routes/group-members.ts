@@ -1,6 +1,6 @@
 /** Group members over HTTP: join, poll, commit and leave. This process acts as the member for the caller. */
 import { finished } from "node:stream";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
 import {
   CommitOffsetsBody,
   CommitOffsetsReply,
@@ -51,6 +51,14 @@ const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation,
 const PollReply = new ByMediaType({ "application/json": MemberRecordsReply, "application/x-ndjson": Type.String() });
 const JOIN_WAIT_MS = 10_000;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
+
+/** When each commit arrived, before a slow body or a fault rule could delay it. */
+const arrivalsMs = new WeakMap<object, number>();
+
+const noteArrival: onRequestHookHandler = (request, _reply, next) => {
+  arrivalsMs.set(request.raw, performance.now());
+  next();
+};
 
 export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
   routes.shared.errorHandler = explainShareGroups;
@@ -172,14 +180,14 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
       params: MemberParams,
       ...optionalBody(CommitOffsetsBody),
       response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
-      options: { preHandler },
+      options: { preHandler, onRequest: noteArrival },
       async handler(request) {
         const { group, member } = request.params;
         const session = await request.services.sessions.find(group, member);
         session.usedBy(request.identity);
         const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
         const named = Object.keys(body).length === 0 ? null : await offsetsOf(request, body);
-        return { group, committed: await session.commit(named) };
+        return { group, committed: await session.commit(named, arrivalsMs.get(request.raw)) };
       },
     });
   }
