@@ -71,7 +71,7 @@ const RECORD_ROUTES = [
   "POST /groups/:group/members/:member/commit",
   "PUT /groups/:group/members/:member/commit",
   "DELETE /groups/:group/members/:member",
-  "GET /queues/:queue/topic",
+  "POST /queues/:queue/topic",
   "POST /queues/:queue/receive",
   "POST /queues/:queue/acknowledge",
   "POST /queues/:queue/jobs/:receipt/accept",

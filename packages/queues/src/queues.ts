@@ -13,7 +13,7 @@ import type {
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
+import { expectedProblem, throwProblem } from "@vitrine/operations";
 import { changeQueue, openQueue, putQueue, requireQueue } from "./admin/create.ts";
 import { describeQueue, listQueues, summarizeQueues, totalOf } from "./admin/describe.ts";
 import { deleteQueue, purgeQueue } from "./admin/remove.ts";
@@ -97,15 +97,26 @@ export class Queues {
     return (await this.#choice.get()).backend.partitions(await this.#existing(queue));
   }
 
-  /** A topic whose new records reach the queue (QU21). */
-  async topicOf(queue: string): Promise<string> {
+  /**
+   * A topic whose new records reach the queue (QU21). A missing queue is created through `caller`, because retention
+   * waits only for the jobs of an existing one. `createTopic` creates its topic as a write would.
+   */
+  async topicOf(queue: string, caller: Engine, createTopic: () => Promise<unknown>): Promise<string> {
     await this.#choice.get();
     const names = (await readTarget(this.#admin, queue)).topics.map(({ name }) => name);
     if (names.length > 0) return names.includes(queue) ? queue : names[0]!;
     // The brokers omit the topics that a caller may not describe, so this queue may read another one.
     const { visibility } = this.#admin.engine;
-    if (visibility === undefined || (await this.#admin.findShareGroup(queue)) === null) return queue;
-    return throwProblem(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe`));
+    if (visibility !== undefined && (await this.#admin.findShareGroup(queue)) !== null)
+      throwProblem(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe`));
+    try {
+      await createTopic();
+      await this.#open(queue, caller);
+    } catch (error) {
+      // A producer that may not create the queue can still add jobs for the worker that will.
+      if (expectedProblem(error)?.status !== 403) throw error;
+    }
+    return queue;
   }
 
   async workers(queue: string): Promise<QueueWorker[]> {

@@ -63,6 +63,8 @@ const SUMMARIES: Readonly<Record<Acknowledgement["action"], string>> = {
 /** Fits the maximum number of acknowledgements, each with the longest reason, fully escaped. */
 const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
 
+const CREATE_TOPIC_MS = 10_000;
+
 export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
   const idleMs = context.limits.bufferedBodyIdleMs;
   const signals = new ReceiveSignals(context.closing);
@@ -108,16 +110,16 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     },
   });
 
-  addRoute(routes, "GET", "/queues/:queue/topic", {
+  addRoute(routes, "POST", "/queues/:queue/topic", {
     tags: ["queues"],
     operationId: "queueTopic",
     permission: onQueue("DESCRIBE"),
-    summary: "Get the topic for new jobs",
+    summary: "Get the topic for new jobs, and create a missing queue",
     params: QueueParams,
-    response: replies({ 200: QueueTopic }, [404, 422, 501, 503]),
-    async handler({ params, services }, reply) {
-      const topic = await services.queues.topicOf(params.queue);
-      return reply.header("cache-control", "no-store").send({ topic });
+    response: replies({ 200: QueueTopic }, [404, 409, 422, 501, 503]),
+    async handler({ params: { queue }, services, engine }) {
+      const createTopic = () => services.topics.topicFor(queue, CREATE_TOPIC_MS, engine);
+      return { topic: await services.queues.topicOf(queue, engine, createTopic) };
     },
   });
 

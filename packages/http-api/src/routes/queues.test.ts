@@ -138,10 +138,9 @@ test("each action changes the job of its receipt, as all lists and counts then r
 
 test("QU21 a queue names its topic, and a bulk acknowledgement fails if any of its parts does", async () => {
   const { get, send, receive } = await withQueue([2]);
-  expect([await get("/queues/mail/topic"), await get("/queues/new/topic")]).toEqual([
-    { topic: "jobs" },
-    { topic: "new" },
-  ]);
+  const topicOf = async (queue: string) => (await send("POST", `/queues/${queue}/topic`)).json;
+  expect([await topicOf("mail"), await topicOf("new")]).toEqual([{ topic: "jobs" }, { topic: "new" }]);
+  expect(await get("/queues/new")).toMatchObject({ topics: ["new"] });
   const [first, second] = (await receive("max=2")).map(({ receipt }) => receipt);
   const acknowledge = (...pairs: [receipt: string | undefined, action: string][]) =>
     send("POST", "/queues/mail/acknowledge", {

@@ -42,7 +42,7 @@ export class HttpQueue implements QueueCalls {
   }
 
   async topic(): Promise<string> {
-    return (await this.#call((http, signal) => http.json<QueueTopic>("GET", `${this.#path}/topic`, { signal }))).topic;
+    return (await this.#call((http, signal) => http.json<QueueTopic>("POST", `${this.#path}/topic`, { signal }))).topic;
   }
 
   /** Whether the caller can see a topic with the queue's name. */
