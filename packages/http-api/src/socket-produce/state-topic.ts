@@ -27,9 +27,9 @@ export async function requireRetainedState(settings: Engine, topic: TopicInfo): 
   ];
   if (!policy!.includes("delete") || limits.length === 0) return;
   const detail =
-    `the retention of topic ${topic.name} deletes records ${limits.join(" or ")}, so a store's value would disappear; ` +
-    `run \`npx vitrine topics alter ${topic.name} --config cleanup.policy=compact\`, or write with produce() if the ` +
-    "value may expire";
+    `the retention of topic ${topic.name} deletes records ${limits.join(" or ")}, so the value would disappear; ` +
+    `run \`npx vitrine topics alter ${topic.name} --config retention.ms=-1 --config retention.bytes=-1\` to keep ` +
+    "all of its records, or use a new topic, which is created compacted";
   rejectRequest({ status: 409, slug: "topic-not-compacted", title: "Topic not compacted", detail });
 }
 
