@@ -68,13 +68,16 @@ function isNotIn(list: readonly { readonly name: string }[]) {
   return (item: { readonly name: string }) => !list.some(({ name }) => name === item.name);
 }
 
+type ReadFile = (file: string) => Outcome<Buffer>;
+
 interface OpenInit {
   readonly source: InitSource;
   /** Call it after parsing, which reads the referenced files. */
   toStore(): StoredInit;
 }
 
-async function openInit(option: string | undefined, variable = ""): Promise<Outcome<OpenInit>> {
+/** `readStored` replaces a referenced file that is gone. */
+async function openInit(option: string | undefined, variable = "", readStored?: ReadFile): Promise<Outcome<OpenInit>> {
   const isInline = option === undefined && /^\s*\{|\n|^\w+: /.test(variable);
   const path = option ?? variable;
   const read = isInline ? { ok: true as const, value: variable } : path === "-" ? await readInput() : readText(path);
@@ -83,22 +86,24 @@ async function openInit(option: string | undefined, variable = ""): Promise<Outc
   const name = isInline ? "VITRINE_INIT" : path !== "-" ? path : read.value.trim().includes("\n") ? "stdin" : null;
   const isFile = !isInline && path !== "-" && !/^\/(?:dev\/(?:fd|stdin)|proc\/)/.test(path) && statSync(path).isFile();
   const init = { text: read.value, name, path: isFile ? resolve(path) : null };
-  return { ok: true, value: withFiles(init, (file) => readLimited(resolve(directory, file))) };
+  const readFile: ReadFile = (file) =>
+    readStored && !existsSync(resolve(directory, file)) ? readStored(file) : readLimited(resolve(directory, file));
+  return { ok: true, value: withFiles(init, readFile) };
 }
 
-/** IN21: reads the file again, or uses the stored copy if it is gone. */
+/** IN21: reads each file again, or uses its stored copy if it is gone. */
 async function reopenInit(init: StoredInit): Promise<Outcome<OpenInit>> {
-  if (init.path !== null && existsSync(init.path)) return openInit(init.path);
-  const read = (file: string): Outcome<Buffer> => {
+  const read: ReadFile = (file) => {
     const base64 = ownValue(init.files, file);
     return base64 === undefined
-      ? failure(`${file} is not stored.`)
+      ? failure(`${file} does not exist, and no copy of it is stored.`)
       : { ok: true, value: Buffer.from(base64, "base64") };
   };
+  if (init.path !== null && existsSync(init.path)) return openInit(init.path, "", read);
   return { ok: true, value: withFiles(init, read) };
 }
 
-function withFiles(init: Omit<StoredInit, "files">, read: (file: string) => Outcome<Buffer>): OpenInit {
+function withFiles(init: Omit<StoredInit, "files">, read: ReadFile): OpenInit {
   const files = new Map<string, Buffer>();
   const readAndKeep = (file: string) => {
     const bytes = read(file);

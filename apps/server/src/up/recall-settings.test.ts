@@ -169,3 +169,22 @@ test.each([
 ])("--forget %s is rejected", async (name, nearest) => {
   expect(await forgetSettings([name], [], {})).toMatchObject({ message: expect.stringContaining(`mean ${nearest}?`) });
 });
+
+test("LR7 a start whose new declarations fail keeps the earlier ones", async () => {
+  const dir = temporaryDirectory();
+  await start(dir, { topic: ["a:2", "b"] });
+  expect(valueOf(await recallSettings(dir, { topic: ["a:5"] }, {})).save()).toBeNull();
+  expect((await start(dir)).declared).toMatchObject({ topics: [{ name: "a", partitions: 2 }, { name: "b" }] });
+});
+
+test("IN21 a seed file that is gone is replaced by its stored copy, unless the start names the init file", async () => {
+  const dir = temporaryDirectory({
+    "i.yaml": "topics: [{name: s, records: [{file: seed.csv}]}]",
+    "seed.csv": "id\n1\n",
+  });
+  const init = join(dir, "i.yaml");
+  const { declared } = await start(dir, { init });
+  rmSync(join(dir, "seed.csv"));
+  expect((await start(dir)).declared!.topics[0]!.records).toEqual(declared!.topics[0]!.records);
+  await expect(start(dir, { init })).rejects.toThrow("seed.csv");
+});

@@ -105,8 +105,14 @@ export async function recallSettings<Raw extends RawUpOptions>(
     reused.length === 0
       ? null
       : `Stored settings: ${reused.join(" ")}. To drop one, name it in --forget or ${REMOVAL_VARIABLE}.`;
+  // New declarations can still fail after the nodes run, and the earlier ones must then apply to the next start.
+  const unreplaced = {
+    applied,
+    topics: removed.includes("topic") ? [] : topics,
+    init: removed.includes("init") ? undefined : init,
+  };
   const save: RecalledSettings["save"] = (declared) =>
-    write(dataDir, { ...next, declarations: declared?.toStore ?? stored });
+    write(dataDir, { ...next, declarations: declared === undefined ? unreplaced : (declared?.toStore ?? stored) });
   return { ok: true, value: { raw, variables: objectOf(variables), notice, save } };
 }
 
