@@ -1,10 +1,11 @@
 /** `vitrine backup DIR`: runs a backup and reports its progress. Exit codes: 0 the backup is complete, 1 it failed. */
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { byteProgress, megabytes } from "../byte-progress.ts";
 import { commandFor, quoted } from "../command-name.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { redirection, restoreSteps } from "../data-directory/directory-advice.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
+import { refusalToChangeBackup } from "./restore-mark.ts";
 import { type BackupProgress, type BackupResult, writeBackup } from "./write-backup.ts";
 
 export async function backup(
@@ -20,6 +21,8 @@ export async function backup(
     progress("Copying", copiedBytes, totalBytes, { copied_bytes: copiedBytes });
   const [from, to] = [resolve(dataDir), resolve(target)];
   try {
+    const refusal = refusalToChangeBackup(from) ?? refusalToChangeBackup(dirname(to));
+    if (refusal !== null) throw new Error(refusal.replace(/\.$/, ""));
     if (!json) process.stderr.write(`Backing up ${from} to ${to}\n`);
     const source = recognizeDirectory(from);
     if (source.kind === "node") throw new Error(redirection(`backup ${quoted(to)}`, source).replace(/\.$/, ""));
