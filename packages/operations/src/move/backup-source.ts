@@ -64,7 +64,10 @@ export function backupSource(backup: Backup, { id, chosen, prepared }: Selection
       const other = backup.topics.find((topic) => topic.name === name);
       return other === undefined ? null : { ...other, effective: other.overrides };
     },
-    bounds: async ({ topic, partition }) => ({ ...backup.bounds(chosen.get(topic)!.name, partition), heldBack: 0 }),
+    bounds: async ({ topic, partition }) => ({
+      ...backup.bounds(chosen.get(topic)?.name ?? topic, partition),
+      heldBack: 0,
+    }),
     read: ({ topic, partition }, from, to) => joined(backup.read(chosen.get(topic)!.name, partition, from, to)),
     groups: async () => [...(await groupOffsets()).keys()],
     offsets: async (group) => (await groupOffsets()).get(group) ?? [],

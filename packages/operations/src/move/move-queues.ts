@@ -36,6 +36,7 @@ export async function moveQueues(context: MoveContext, partitions: readonly Copi
       report("queue", `queue ${group}: ${problem}`, { group, partitions: 0, problem });
     }
   }
+  differences.push(...(await omittedDeadLetters(context, [...new Set(partitions.map(({ to }) => to.topic))])));
   return { differences, behind };
 }
 
@@ -55,6 +56,30 @@ export async function topicsUsedByQueues(cluster: Cluster): Promise<Set<string>>
       }
     }
   return used;
+}
+
+/** The queues of these topics whose dead-letter topic has records at the source, but is not copied and has none yet. */
+export async function omittedDeadLetters(
+  { source, target }: Pick<MoveContext, "source" | "target">,
+  copiedTopics: readonly string[],
+): Promise<string[]> {
+  const messages: string[] = [];
+  for (const [group, topics] of await source.shareGroups()) {
+    if (!topics.some((topic) => copiedTopics.includes(topic))) continue;
+    const name = (await queuesOf(source).settings(group)).get(DEAD_LETTER_TOPIC);
+    if (name && !copiedTopics.includes(name) && (await hasRecords(source, name)) && !(await hasRecords(target, name)))
+      messages.push(`queue ${group} has its dead jobs in ${name}; add --topic ${name}`);
+  }
+  return messages;
+}
+
+async function hasRecords(cluster: Cluster, name: string): Promise<boolean> {
+  const topic = await cluster.topic(name);
+  for (let partition = 0; topic !== null && partition < topic.partitions; partition++) {
+    const { start, end } = await cluster.bounds({ topic: name, topicId: topic.id, partition });
+    if (end > start) return true;
+  }
+  return false;
 }
 
 const queuesOf = (cluster: Cluster): Queues => cluster.queues!;

@@ -72,3 +72,16 @@ test("BK11 an empty topic of the same name is not used", async () => {
   await site.createTopic("orders", 2, {});
   await expect(restore(await backupOf(1, 0), site)).rejects.toThrow("`orders-restored`");
 });
+
+test("a queue's topic is not restored without its dead jobs", async () => {
+  const [backup, site] = [await backupOf(2, 0), new MemorySite("live")];
+  const settings = new Map([["errors.deadletterqueue.topic.name", "orders.dead"]]);
+  const partitions = [{ topic: "orders", partition: 0, start: 2, finished: [], isUsed: true }];
+  const withQueue = {
+    ...backup,
+    topics: [...backup.topics, { ...backup.topics[0]!, name: "orders.dead" }],
+    queues: async () => new Map([["orders", { settings, partitions }]]),
+  };
+  await expect(restore(withQueue, site)).rejects.toThrow("add --topic orders.dead");
+  expect(await site.describe("orders")).toBeNull();
+});

@@ -4,6 +4,7 @@ import { type Backup, backupSource, type BackupTopic } from "./backup-source.ts"
 import { Checkpoints } from "./checkpoints.ts";
 import { type Cluster, firstRecords, type Topic } from "./cluster.ts";
 import { moveAll, type MoveOptions, type MoveResult } from "./move-all.ts";
+import { omittedDeadLetters } from "./move-queues.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 import type { Report } from "./report.ts";
 import { checkSchemas, SCHEMAS_TOPIC } from "./required-schemas.ts";
@@ -39,6 +40,8 @@ export async function restoreTopics(backup: Backup, target: Target, options: Res
         `restore it under another name with \`${command}\`, or delete it first`,
     );
   }
+  const omitted = await omittedDeadLetters({ source, target }, [...chosen.keys()]);
+  if (omitted.length > 0) throw new Error(`nothing was restored, because ${omitted.join(", and ")}`);
   if (chosen.get(SCHEMAS_TOPIC)?.name !== SCHEMAS_TOPIC) await checkSchemas(backup, [...chosen.values()], target);
   for (const [name, topic] of chosen) {
     let copy = await target.topic(name);
