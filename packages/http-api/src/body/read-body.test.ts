@@ -48,6 +48,14 @@ test.each(["gzip", "deflate", "br", "zstd", "gzip, gzip"])("corrupt %s data is n
   await expect(readBody(request, LIMITS)).rejects.toMatchObject(closing({ ...CUT, retriable: false }));
 });
 
+test.each([
+  ["deflate", deflateSync],
+  ["br", brotliCompressSync],
+])("a second %s stream is rejected instead of dropped", async (coding, compress) => {
+  const request = requestOf({ "content-encoding": coding }, Buffer.concat([compress(HELLO), compress(HELLO)]));
+  await expect(readBody(request, LIMITS)).rejects.toMatchObject(closing({ ...CUT, retriable: false }));
+});
+
 test.each(["gzip, gzip, gzip", "lz4, gzip"])("the coding %s is rejected before the body is read", async (coding) => {
   const request = requestOf({ "content-encoding": coding }, HELLO);
   await expect(readBody(request, LIMITS)).rejects.toMatchObject({

@@ -210,15 +210,18 @@ function decoded(request: IncomingMessage, codings: readonly string[]): Readable
   return source;
 }
 
+/** These formats have one stream. A second one after it would otherwise be dropped without an error. */
+const WHOLE_BODY = { rejectGarbageAfterEnd: true };
+
 function decoderOf(coding: string): Transform {
   switch (coding) {
     case "gzip":
     case "x-gzip":
       return createGunzip();
     case "deflate":
-      return createInflate();
+      return createInflate(WHOLE_BODY);
     case "br":
-      return createBrotliDecompress();
+      return createBrotliDecompress(WHOLE_BODY);
     case "zstd":
       return createZstdDecompress();
     default:
@@ -247,6 +250,7 @@ function isZlibError(error: unknown): boolean {
       code.startsWith("ERR__ERROR") ||
       code.startsWith("ZSTD") ||
       code.startsWith("ERR_ZLIB") ||
+      code.startsWith("ERR_TRAILING_JUNK") ||
       code.startsWith("ERR_PADDING"))
   );
 }

@@ -112,7 +112,7 @@ test("any cells in RFC 4180 format round-trip", async () => {
   await fc.assert(
     fc.property(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, position) => {
       const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
-      const bytes = Buffer.from(["a,b", ...rows.map((row) => row.map(quoted).join(","))].join("\r\n"));
+      const bytes = Buffer.from(`a,b\r\n${rows.map((row) => row.map(quoted).join(",")).join("\r\n")}`);
       const at = position % (bytes.length + 1);
       const wanted = rows
         .filter((row) => row.some((text) => text.trim() !== ""))
@@ -282,11 +282,13 @@ test.each([
   ["a,b\r", true, false],
   ["a,b\n", true, false],
   ["", true, false],
-])("only a header without a line break gets a warning: %j, header: %s", async (text, named, isWarned) => {
+])("only a header without a line break is rejected: %j, header: %s", async (text, named, isRejected) => {
   const splitter = new CsvBodySplitter({ ...PLAIN, named });
   await splitter.push(Buffer.from(text));
   expect(await splitter.flush()).toHaveLength(named ? 0 : 1);
-  expect([await splitter.end(), splitter.warning !== null]).toEqual([[], isWarned]);
+  if (isRejected)
+    await expect(splitter.end()).rejects.toMatchObject({ problem: { hint: expect.stringContaining("curl") } });
+  else expect(await splitter.end()).toEqual([]);
 });
 
 test("the size limit applies to each row, and an endless row fails before the body ends", async () => {

@@ -72,11 +72,8 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     });
   }
 
-  /** A CSV without line breaks is parsed as a header only, and produces no records. */
   get warning(): string | null {
-    return this.#columns !== null && this.#options.named && this.#hasLineBreak === false
-      ? `the CSV has a header line but no rows; ${LINE_BREAKS_HINT}`
-      : (this.#columns?.warning ?? null);
+    return this.#columns?.warning ?? null;
   }
 
   push(chunk: Uint8Array): Promise<readonly CsvPiece[]> {
@@ -135,6 +132,8 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     }
     if (this.#problem !== null) throwProblem(this.#problem);
     if (this.#columns === null && this.#options.headerLine !== null) throwProblem(NO_HEADER);
+    // `curl -d` removes line breaks, so all rows became one header.
+    if (this.#columns !== null && this.#options.named && this.#hasLineBreak === false) throwProblem(NO_ROWS);
     return pieces;
   }
 
@@ -212,6 +211,13 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
         });
   }
 }
+
+const NO_ROWS = httpProblem({
+  status: 422,
+  slug: "no-records",
+  title: "No records",
+  detail: "the CSV has a header line but no rows",
+});
 
 const LINE_BREAKS_HINT =
   "curl -d @FILE strips line breaks: send the file with --data-binary @FILE, or with -X POST -T FILE";
