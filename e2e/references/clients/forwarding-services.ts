@@ -87,7 +87,7 @@ export async function startPage(gateway: string): Promise<Service> {
         console.log("read " + value);
         fetch("/topics/out/values", { method: "POST", body: "page " + value });
       }
-    }, { onError });
+    }, { onError, onGap: ({ reason }) => reason === "topic_recreated" || console.log("failed at a gap: " + reason) });
   })`);
   return { name: "page", output, [Symbol.asyncDispose]: () => browser.close() };
 }
