@@ -96,6 +96,7 @@ test("XC16 revoking a token stops the queries that it created and no others, unt
   await expect.poll(states, poll).toEqual(["ERROR", "ERROR"]);
   expect((await post(cluster, "/users/deployer/transfer", { to: "admin" }, JSON_BODY)).status).toBe(200);
   await expect.poll(states, poll).toEqual(["RUNNING", "RUNNING"]);
+  await runSql(cluster, "DROP STREAM leaked; DROP STREAM kept");
 }, 240_000);
 
 test("open streams end when a permission or the password is revoked", async () => {
