@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import type { TransactionList } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { giveUpBackup } from "../../fixtures/cluster/backups.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
@@ -227,6 +228,12 @@ describe("a backup of up", () => {
     const commit = await records.transact("single", 0, variedRecords(5), true);
     const { leader } = (await records.admin.fetchTopicMetadata({ topics: ["single"] })).topics[0]!.partitions[0]!;
     await cluster.control(`/brokers/${leader}/kill`);
+    // That broker may have been the coordinator too, and kafkajs does not retry a commit while the new one loads.
+    const hasCoordinator = async () => {
+      const { data = [] } = await cluster.json<Partial<TransactionList>>("/transactions");
+      return data.some(({ partitions, coordinator }) => "single" in partitions && coordinator !== leader);
+    };
+    await waitFor(hasCoordinator, { what: "the transaction's coordinator" });
     await commit();
     await succeed("backup", "unmarked", ...live.own);
     await cluster.control(`/brokers/${leader}/restart`);
