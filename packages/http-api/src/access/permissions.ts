@@ -75,7 +75,10 @@ export function mayDescribeCluster({ permissions }: Identity): boolean {
 export function permissionText(permission: RoutePermission): string {
   if (permission === "public") return "none; no credentials are needed";
   if ("checkedBy" in permission) return `any authenticated caller; ${permission.checkedBy}`;
-  return permission
-    .map(({ operation, on }) => `${operation} on the ${on.toLowerCase().replace("_", " ")}`)
-    .join(" and ");
+  return Array.from(
+    Map.groupBy(permission, ({ on }) => on),
+    ([on, needs]) => {
+      return `${needs.map(({ operation }) => operation).join(" and ")} on the ${on.toLowerCase().replace("_", " ")}`;
+    },
+  ).join(" and ");
 }

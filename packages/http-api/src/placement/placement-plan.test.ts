@@ -1,4 +1,4 @@
-/** Which partitions a plan chooses after a scan of Apache Kafka. `test/tombstone-lookup.test.ts` covers its waits and limits. */
+/** The partitions that a plan chooses after a scan. `test/tombstone-lookup.test.ts` covers its waits and limits. */
 import { crc32 } from "node:zlib";
 import type { Identity } from "@vitrine/http-server";
 import { KeyStates, type KafkaError, sleep } from "@vitrine/kafka-client";

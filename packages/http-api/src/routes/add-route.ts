@@ -28,10 +28,8 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
 ): void {
   const config = { ...options?.config, permission };
   const name = routeName(method, url);
-  const forKeys = PAGE_TOKEN_ROUTES.keyLimited.has(name) ? "may" : "must not";
-  const forPages = PAGE_TOKEN_ROUTES.api.has(name)
-    ? ` Page tokens are accepted. They ${forKeys} have keys or a subject.`
-    : "";
+  const limit = PAGE_TOKEN_ROUTES.keyLimited.has(name) ? "" : " without keys or a subject";
+  const forPages = PAGE_TOKEN_ROUTES.api.has(name) ? ` Accepts page tokens${limit}.` : "";
   const needs = `Permission: ${permissionText(permission)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
   routes.route<{ Params: Static<Params>; Querystring: Static<Query> }>({
