@@ -14,7 +14,8 @@ export const SQL_CONFIG = "SQL server properties file (ksql.service.id, ksql.str
 export const ADMIN_PASSWORD_FILE =
   "file with the administrator's password (default: $VITRINE_ADMIN_PASSWORD, or a random one)";
 export const HOST = "address to listen on";
-const INSECURE = "allow a --host that other machines can reach, without TLS or authentication";
+const INSECURE =
+  "allow HTTP without TLS or authentication on a --host that other machines can reach, or beside a SASL listener";
 export const JSON_PROGRESS = "print progress as JSON, one object per line";
 
 /** Option parser for a repeatable option. */

@@ -110,7 +110,8 @@ export async function startVitrineServer(allowsIfNoAcl: boolean): Promise<Server
   const env = Object.fromEntries(
     settings.map(([name, value]) => [`VITRINE_SET_${name.toUpperCase().replaceAll(".", "_")}`, value]),
   );
-  const cluster = await startCluster({ args: ["--brokers", "1", "--controllers", "1"], env, readyTimeoutMs: 180_000 });
+  const args = ["--brokers", "1", "--controllers", "1", "--insecure"];
+  const cluster = await startCluster({ args, env, readyTimeoutMs: 180_000 });
   const stop = async () => {
     await cluster.stop();
     rmSync(dir, { recursive: true, force: true });
