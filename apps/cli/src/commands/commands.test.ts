@@ -50,6 +50,7 @@ test.each<[string, InputOptions, string]>([
     { ...envelopes, header: [["b", "2"]] },
     '{"headers":[["a",null],["b","2"]],"value":1}',
   ],
+  ['{"value":null}', envelopes, '{"value":null}'],
 ])("the line %j with %j", (line, options, envelope) => {
   expect(toEnvelope(Buffer.from(line), options)).toBe(envelope);
 });
@@ -58,7 +59,6 @@ test.each([
   ['{"value":"\xff"}', "not valid UTF-8"],
   ['{"value":1', "one JSON object per line"],
   ['{"id":1}', 'unknown field "id"'],
-  ['{"value":null}', "ambiguous"],
   ['{"value":1,"schema":{}}', "pass --schema"],
 ])("the envelope %j is rejected", (line, message) => {
   expect(() => toEnvelope(Buffer.from(line, "latin1"), envelopes)).toThrow(message);

@@ -105,16 +105,16 @@ test("numbers and lists that the first release accepted stay valid, although Kaf
   const given = {
     "log.segment.bytes": 3_000_000_000,
     "log.retention.ms": "6e4",
-    "num.io.threads": "",
     "sasl.enabled.mechanisms": "PLAIN,",
   };
   const result = read(given);
   if (!result.ok) throw new Error(result.message);
   const { properties } = result.config;
-  expect(Object.keys(given).map((name) => properties.get(name))).toEqual(["3000000000", "6e4", "", "PLAIN,"]);
+  expect(Object.keys(given).map((name) => properties.get(name))).toEqual(["3000000000", "6e4", "PLAIN,"]);
 });
 
 test.each([
+  [{ "log.retention.ms": "" }, "log.retention.ms is empty; give it a value, or omit it"],
   [{ "node.id": undefined }, "node.id is missing"],
   [{ "node.id": "x" }, "node.id must be a non-negative integer, not x"],
   [{ "process.roles": "king" }, "process.roles must be broker, controller or both, not king"],

@@ -24,6 +24,9 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
   for (const [name, text] of given) {
     const type = definitionOf(name)?.type;
     const parsed = type && parseConfigValue({ name, type, default: null, doc: "" }, text);
+    // JavaScript reads a blank string as 0, so `VITRINE_SET_LOG_RETENTION_MS=$UNSET` would delete all records.
+    if (parsed && !parsed.ok && text.trim() === "")
+      return { ok: false, message: `${name} is empty; give it a value, or omit it` };
     if (parsed && !parsed.ok && !isReadable(type, text)) return parsed;
     properties.set(name, parsed?.ok ? parsed.value : text);
   }
@@ -32,12 +35,9 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
   return { ok: true, properties, unknown: [...given.keys()].filter((name) => definitionOf(name) === undefined) };
 }
 
-/**
- * Accepts any list, even with empty items, and any finite number in JavaScript notation. JavaScript also reads a blank
- * string as 0, which would turn `VITRINE_SET_LOG_RETENTION_MS=$UNSET` into the deletion of all records.
- */
+/** Accepts any list, even with empty items, and any finite number in JavaScript notation. */
 function isReadable(type: ConfigDef["type"], text: string): boolean {
-  return type === "list" || (type !== "boolean" && text.trim() !== "" && Number.isFinite(Number(text)));
+  return type === "list" || (type !== "boolean" && Number.isFinite(Number(text)));
 }
 
 /** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
