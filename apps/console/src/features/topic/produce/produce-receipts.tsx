@@ -1,6 +1,5 @@
 import { Link } from "@tanstack/react-router";
-import { upperFirst } from "@vitrine/core";
-import { CircleCheck, CircleX, TriangleAlert } from "lucide-react";
+import { CircleCheck, CircleX } from "lucide-react";
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { usePreference } from "../../../prefs/preferences.ts";

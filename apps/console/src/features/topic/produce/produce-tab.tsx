@@ -1,5 +1,4 @@
 import { useMutation } from "@tanstack/react-query";
-import type { Problem } from "@vitrine/api";
 import { Plus, Send, X } from "lucide-react";
 import type { FormEvent, KeyboardEvent } from "react";
 import { onTopic } from "../../../access/permission.ts";

@@ -1,4 +1,3 @@
-import { upperFirst } from "@vitrine/core";
 import { PencilLine, Send, Square } from "lucide-react";
 import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
