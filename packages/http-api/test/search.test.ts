@@ -245,7 +245,7 @@ const AWKWARD = [
   { value_text: "-5", key: "-5" },
   { value_text: "Zoë" },
   { value: null, tombstone: true, key: "gone" },
-  { value: null },
+  { value_text: "null" },
   {
     value_b64: "/wA=",
     key_b64: "/w==",

@@ -205,7 +205,7 @@ test("a parameter or segment without a value does not widen a delete", async () 
   expect((await send("DELETE", "/reassignments?topic=")).status).toBeGreaterThanOrEqual(400);
 });
 
-test.each(["values?key=A2", "latest?key=A2", "keys/A2", "records/A2"])(
+test.each(["values?key=A2", "latest?key=A2", "key/A2", "records/A2"])(
   "DELETE /topics/T/%s shows the request that deletes a key",
   async (route) => {
     const { path, left } = await seats();

@@ -197,10 +197,10 @@ test("a column with mixed inferred types gets a hint, and its advice removes it"
 test("a CSV whose line breaks curl -d stripped writes nothing, and the response explains why", async () => {
   const h = await serve();
   const csv = { "content-type": "text/csv" };
-  const warning = { records: 0, taken: 0, hint: expect.stringContaining("--data-binary") };
-  expect(lines((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", csv)).text)).toEqual([warning]);
+  const problem = { status: 422, records: 0, taken: 0, hint: expect.stringContaining("--data-binary") };
+  expect((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", csv)).json).toMatchObject(problem);
   const minimal = { ...csv, prefer: "return=minimal" };
-  expect((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", minimal)).json).toMatchObject(warning);
+  expect((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", minimal)).json).toMatchObject(problem);
   expect((await h.send("POST", "/topics/t/records", "id,name\n", csv)).text).toBe("");
   expect((await h.send("POST", "/topics/t/records", "id,name\n1,Zoë", csv)).text).not.toContain("hint");
 });

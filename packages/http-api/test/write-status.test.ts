@@ -230,7 +230,8 @@ test.each([
 
 test.each([
   ["a,b\n1,2\n", "wait=5, return=minimal", 200, "failed offsets records taken topic"],
-  ["a,b", "wait=5;return=minimal", 200, "failed hint offsets records taken topic"],
+  ["a,b\n", "wait=5;return=minimal", 200, "failed offsets records taken topic"],
+  ["a,b", "return=minimal", 422, expect.stringContaining("hint") as string],
   ["a,b\n1,2\n3\n", "return=minimal", 422, expect.stringContaining("receipts") as string],
   ['a,b\n1,2\n3,"4', "return=minimal", 400, expect.stringContaining("receipts") as string],
   ["a,a\n1,2\n", "return=minimal", 422, expect.stringContaining("receipts") as string],

@@ -192,7 +192,7 @@ export class RouteTable {
   }
 }
 
-/** For guesses such as `DELETE /topics/seats/keys/A1`. The nearest route would delete all records. */
+/** For guesses such as `DELETE /topics/seats/records/A1`. The nearest route would delete all records. */
 function keyDeletionHint(method: string, path: string): string | null {
   const topicPath = /^((?:\/v1)?\/topics\/[\w.-]+)\/(?:values|latest|keys?|records)(?:\/|$)/.exec(path)?.[1];
   if (method !== "DELETE" || topicPath === undefined) return null;
