@@ -72,7 +72,9 @@ test("the response of every GET route matches /openapi.json", async () => {
     ["/v1/groups/{group}/ready", "?wait=0"],
     ["/v1/groups/{group}/caught-up", "?wait=10s"],
   ]);
-  const names = new Map(Object.entries({ partition: "0", offset: "0", id: "1", member: "nobody", queue: "jobs" }));
+  const names = new Map(
+    Object.entries({ partition: "0", offset: "0", id: "1", member: "nobody", queue: "jobs", key: "k" }),
+  );
   const violations: string[] = [];
   const paths = Object.keys(document.paths).filter((path) => document.paths[path]!["get"] !== undefined);
   for (const path of paths) {
