@@ -49,8 +49,8 @@ export function worker<Value = unknown>(
 /** Single calls for a queue. It needs no closing, and does not extend locks. */
 export function openQueue<Value = unknown>(queue: string, options: QueueOptions): Queue<Value> {
   const http = new HttpQueue(queue, options);
-  checkOptions("openQueue", options, CLUSTER);
-  const topicOf = topicLookup(http);
+  checkOptions("openQueue", options, { ...CLUSTER, topic: 1 });
+  const topicOf = topicLookup(http, options.topic);
   const producer = new Producer({
     post: (topic, body, delayMs) => http.produce(topic, body, delayMs),
     socketOptions: () => ({

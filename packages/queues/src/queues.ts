@@ -14,7 +14,7 @@ import type {
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
 import { expectedProblem, throwProblem } from "@vitrine/operations";
-import { changeQueue, openQueue, putQueue, requireQueue } from "./admin/create.ts";
+import { changeQueue, checkTopic, openQueue, putQueue, requireQueue } from "./admin/create.ts";
 import { describeQueue, listQueues, summarizeQueues, totalOf } from "./admin/describe.ts";
 import { deleteQueue, purgeQueue } from "./admin/remove.ts";
 import { settingsOf } from "./admin/settings.ts";
@@ -98,25 +98,36 @@ export class Queues {
   }
 
   /**
-   * A topic whose new records reach the queue (QU21). A missing queue is created through `caller`, because retention
-   * waits only for the jobs of an existing one. `createTopic` creates its topic as a write would.
+   * A topic whose new records reach the queue (QU21): the requested one, if any. A missing queue is created through
+   * `caller`, because retention waits only for the jobs of an existing one. `createTopic` creates its topic as a write
+   * would.
    */
-  async topicOf(queue: string, caller: Engine, createTopic: () => Promise<unknown>): Promise<string> {
+  async topicOf(
+    queue: string,
+    requested: string | undefined,
+    caller: Engine,
+    createTopic: (name: string) => Promise<unknown>,
+  ): Promise<string> {
     await this.#choice.get();
-    const names = (await readTarget(this.#admin, queue)).topics.map(({ name }) => name);
-    if (names.length > 0) return names.includes(queue) ? queue : names[0]!;
+    const topic = requested ?? queue;
+    const target = await readTarget(this.#admin, queue);
+    const names = target.topics.map(({ name }) => name);
+    if (names.length > 0) {
+      checkTopic(target, requested);
+      return names.includes(topic) ? topic : names[0]!;
+    }
     // The brokers omit the topics that a caller may not describe, so this queue may read another one.
     const { visibility } = this.#admin.engine;
     if (visibility !== undefined && (await this.#admin.findShareGroup(queue)) !== null)
       throwProblem(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe`));
     try {
-      await createTopic();
-      await this.#open(queue, caller);
+      await createTopic(topic);
+      checkTopic(await this.#open(queue, caller, topic), topic);
     } catch (error) {
       // A producer that may not create the queue can still add jobs for the worker that will.
       if (expectedProblem(error)?.status !== 403) throw error;
     }
-    return queue;
+    return topic;
   }
 
   async workers(queue: string): Promise<QueueWorker[]> {
@@ -190,11 +201,11 @@ export class Queues {
     return target;
   }
 
-  #open(queue: string, caller: Engine): Promise<QueueTarget> {
+  #open(queue: string, caller: Engine, topic = queue): Promise<QueueTarget> {
     let opening = this.#opening.get(queue);
     if (opening === undefined) {
       opening = this.#store(new Admin(caller))
-        .then((store) => openQueue(store, queue))
+        .then((store) => openQueue(store, queue, topic))
         .then((target) => {
           this.#targets.set(target);
           return target;

@@ -149,7 +149,7 @@ export type AcknowledgementResult = Static<typeof AcknowledgementResult>;
 export const AcknowledgeReply = Type.Object({ results: Type.Array(AcknowledgementResult) });
 export type AcknowledgeReply = Static<typeof AcknowledgeReply>;
 
-/** Response of `GET /queues/{queue}/topic`. */
+/** Response of `POST /queues/{queue}/topic`. */
 export const QueueTopic = Type.Object({ topic: Type.String() });
 export type QueueTopic = Static<typeof QueueTopic>;
 

@@ -63,6 +63,10 @@ const SUMMARIES: Readonly<Record<Acknowledgement["action"], string>> = {
 /** Fits the maximum number of acknowledgements, each with the longest reason, fully escaped. */
 const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
 
+const TopicQuery = querySchema({
+  topic: Type.String({ minLength: 1, maxLength: 249, description: "the topic that the queue must read" }),
+});
+
 const CREATE_TOPIC_MS = 10_000;
 
 export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
@@ -116,10 +120,11 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     permission: onQueue("DESCRIBE"),
     summary: "Get the topic for new jobs, and create a missing queue",
     params: QueueParams,
+    querystring: TopicQuery,
     response: replies({ 200: QueueTopic }, [404, 409, 422, 501, 503]),
-    async handler({ params: { queue }, services, engine }) {
-      const createTopic = () => services.topics.topicFor(queue, CREATE_TOPIC_MS, engine);
-      return { topic: await services.queues.topicOf(queue, engine, createTopic) };
+    async handler({ params: { queue }, query, services, engine }) {
+      const createTopic = (name: string) => services.topics.topicFor(name, CREATE_TOPIC_MS, engine);
+      return { topic: await services.queues.topicOf(queue, query.topic, engine, createTopic) };
     },
   });
 

@@ -141,6 +141,13 @@ test("QU21 a queue names its topic, and a bulk acknowledgement fails if any of i
   const topicOf = async (queue: string) => (await send("POST", `/queues/${queue}/topic`)).json;
   expect([await topicOf("mail"), await topicOf("new")]).toEqual([{ topic: "jobs" }, { topic: "new" }]);
   expect(await get("/queues/new")).toMatchObject({ topics: ["new"] });
+  const request = (queue: string, topic: string) => send("POST", `/queues/${queue}/topic?topic=${topic}`);
+  expect([await request("mail", "jobs"), await request("mail", "new"), await request("audit", "jobs")]).toMatchObject([
+    { json: { topic: "jobs" } },
+    { status: 409 },
+    { json: { topic: "jobs" } },
+  ]);
+  expect(await get("/queues/audit")).toMatchObject({ topics: ["jobs"] });
   const [first, second] = (await receive("max=2")).map(({ receipt }) => receipt);
   const acknowledge = (...pairs: [receipt: string | undefined, action: string][]) =>
     send("POST", "/queues/mail/acknowledge", {

@@ -41,13 +41,17 @@ export class HttpQueue implements QueueCalls {
     return this.#call((http) => http.produce(topic, envelopes, delayMs > 0 ? { delay_ms: delayMs } : {}));
   }
 
-  async topic(): Promise<string> {
-    return (await this.#call((http, signal) => http.json<QueueTopic>("POST", `${this.#path}/topic`, { signal }))).topic;
+  async topic(requested: string | undefined): Promise<string> {
+    return (
+      await this.#call((http, signal) =>
+        http.json<QueueTopic>("POST", `${this.#path}/topic`, { query: { topic: requested }, signal }),
+      )
+    ).topic;
   }
 
-  /** Whether the caller can see a topic with the queue's name. */
-  hasOwnTopic(): Promise<boolean> {
-    const path = `/topics/${encodeURIComponent(this.queue)}`;
+  /** Whether the caller can see this topic. */
+  hasTopic(topic: string): Promise<boolean> {
+    const path = `/topics/${encodeURIComponent(topic)}`;
     return this.#call((http, signal) => http.text("GET", path, { signal })).then(
       () => true,
       (error: unknown) => {

@@ -10,13 +10,13 @@ import { isTransient, pause } from "./retry.ts";
 const FRESH_MS = 5_000;
 
 /** Concurrent calls share a lookup, so they resume in their order. */
-export function topicLookup(http: HttpQueue): () => Promise<string> {
+export function topicLookup(http: HttpQueue, requested: string | undefined): () => Promise<string> {
   let latest: Promise<string> | undefined;
   let staleAtMs = 0;
   return () => {
     if (latest !== undefined && performance.now() < staleAtMs) return latest;
     staleAtMs = Infinity;
-    latest = withRetries(() => lookUp(http));
+    latest = withRetries(() => lookUp(http, requested));
     latest.then(
       () => (staleAtMs = performance.now() + FRESH_MS),
       () => (staleAtMs = 0),
@@ -25,14 +25,15 @@ export function topicLookup(http: HttpQueue): () => Promise<string> {
   };
 }
 
-async function lookUp(http: HttpQueue): Promise<string> {
+async function lookUp(http: HttpQueue, requested: string | undefined): Promise<string> {
   try {
-    return await http.topic();
+    return await http.topic(requested);
   } catch (error) {
     // A producer may have no permission on the queue, and an earlier release lacks the route. It can still write to
-    // the topic of the queue's name, but must not create that: the queue would then be one that reads another topic.
+    // the topic that it expects, but must not create that: the queue would then be one that reads another topic.
+    const topic = requested ?? http.queue;
     const { status, type } = error instanceof ProblemError ? error.problem : { status: 0, type: "" };
-    if ((status === 403 || type === "/problems/unknown-path") && (await http.hasOwnTopic())) return http.queue;
+    if ((status === 403 || type === "/problems/unknown-path") && (await http.hasTopic(topic))) return topic;
     throw error;
   }
 }

@@ -65,7 +65,10 @@ export interface QueueWorker {
   stop(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
 
-export type QueueOptions = ClusterOptions;
+export interface QueueOptions extends ClusterOptions {
+  /** The topic that `add` writes to, which the queue must read. By default, `add` looks it up. */
+  readonly topic?: string;
+}
 
 export interface ReceiveOptions extends DeliveryOptions {
   /** The maximum number of jobs, up to 1,000. Default 1. */

@@ -53,21 +53,21 @@ export async function putQueue(store: QueueStore, queue: string, body: CreateQue
   return isMissing;
 }
 
-/** The target of a receive. An unknown queue is created if a topic of that name exists (QU3). */
-export async function openQueue(store: QueueStore, queue: string): Promise<QueueTarget> {
+/** The target of a receive. An unknown queue is created if `topic` exists (QU3). */
+export async function openQueue(store: QueueStore, queue: string, topic = queue): Promise<QueueTarget> {
   const { admin } = store;
   const existing = await readTarget(admin, queue);
   if (existing.topics.length > 0) return existing;
   const group = await findQueue(admin, queue);
   const state = group === null ? "does not exist" : "has no topic that the caller may describe";
   try {
-    await findTopic(admin.engine, queue);
+    await findTopic(admin.engine, topic);
   } catch (error) {
     if ((expectedProblem(error)?.status ?? 500) >= 500) throw error;
     throwProblem(unknownQueue(queue, `queue ${queue} ${state}, and there is no topic of that name to create it from`));
   }
   try {
-    if (!(await wasCreated(store, queue))) return await createQueue(store, queue, {});
+    if (!(await wasCreated(store, queue))) return await createQueue(store, queue, { topic });
     // Another process may have created it just now.
     const created = await readTarget(admin, queue);
     if (created.topics.length > 0) return created;
@@ -196,7 +196,8 @@ function checkTopicField(field: string, name: string, hint: string): void {
   if (error !== null) throwProblem(invalidSetting(field, error, hint));
 }
 
-function checkTopic({ queue, topics }: QueueTarget, requested: string | undefined): void {
+/** Fails with 409 unless the queue reads the requested topic. */
+export function checkTopic({ queue, topics }: QueueTarget, requested: string | undefined): void {
   const names = topics.map(({ name }) => name);
   if (requested === undefined || names.includes(requested)) return;
   throwProblem(
