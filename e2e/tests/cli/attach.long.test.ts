@@ -56,7 +56,8 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   /** Process control needs Vitrine's supervisor. */
   const needsSupervisor = (command: string) => command.includes("/brokers/2/");
   /** These features need Vitrine's brokers. */
-  const needsVitrineBrokers = (command: string) => /\/trace|\?at=|"colour"|\/redrive(?!\?)|If-Match/.test(command);
+  const needsVitrineBrokers = (command: string) =>
+    /\/trace|\?at=|"colour"|\/redrive(?!\?)|If-Match|PATCH .*\/keys\//.test(command);
   /** Kafka returns a duplicate batch's original offset without flagging it, so the status is 201 again. */
   const isRepeated = (command: string, at: number) => tour[at - 1]?.command === command && /Idempotency/.test(command);
 
