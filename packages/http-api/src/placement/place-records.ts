@@ -40,7 +40,7 @@ export function placeRecords(
     }
     const partitions = isPinned || holders.size === 0 ? [hashed] : partitionsOf(record, holders, hashed);
     // Within a partition the higher offset wins, so only the other partitions are rivals. If kcat's clock is ten
-    // minutes ahead, its record in partition 2 would otherwise hide this one in partition 0 for good.
+    // minutes ahead, its record in partition 2 would otherwise hide this one in partition 0 permanently.
     let { timestampMs } = record;
     if (record.hasOwnTimestamp !== true)
       for (const [holder, heldMs] of holders)
