@@ -2,7 +2,12 @@ import { errorCode } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey, type EndTxnResponse, type ProduceRequest } from "@vitrine/protocol/types";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { RawRecord } from "../src/thread/record-transfer.ts";
+import {
+  decodeTransferred,
+  encodeForTransfer,
+  EVERY_PARTITION,
+  type RawRecord,
+} from "../src/thread/record-transfer.ts";
 import { SourceWriter, type SourceWriterOptions } from "../src/worker/source-writer.ts";
 import { withCall } from "./new-leader.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";
@@ -35,6 +40,12 @@ test("records without a key go to one partition per write, in turn", async () =>
   const records = [recordFor("turns"), recordFor("turns")];
   for (const partition of [0, 1, 2, 0, 1, 2])
     expect([...(await writer.write(records)).partitions]).toEqual([partition, partition]);
+});
+
+test("a record for every partition is written to each, in its place among the others", async () => {
+  const records = [0, EVERY_PARTITION, 0, 1, 2].map((partition) => recordFor("everywhere", partition));
+  const { offsets } = await newWriter().write(decodeTransferred(encodeForTransfer(records)));
+  expect([offsets[0], ...offsets.slice(2)]).toEqual([0, 2, 1, 1]);
 });
 
 test("only the affected records are resent if a leader loses the producer's state after a lost response", async () => {

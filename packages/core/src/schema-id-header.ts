@@ -5,6 +5,12 @@ export const SCHEMA_ID_HEADERS = { key: "__key_schema_id", value: "__value_schem
 /** Where JSON has no schema, the database sources name the types of its fields in these headers. */
 export const TYPE_HEADERS = { key: "__vitrine.key.types", value: "__vitrine.value.types" } as const;
 
+/**
+ * Marks a truncate event, of which each partition of the topic has a copy: `table=public.orders&id=ID`. All copies have
+ * the same ID, and no other truncate has it.
+ */
+export const TRUNCATE_HEADER = "__vitrine.truncate";
+
 /** If the header is repeated, the last one wins, as in Confluent's Java deserializers. */
 export function schemaIdHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],

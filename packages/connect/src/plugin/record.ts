@@ -30,6 +30,8 @@ export type Position = { readonly [name: string]: ConnectValue };
 export interface SourceRecord {
   readonly topic: string;
   readonly partition?: number | null;
+  /** Writes a copy to each partition of the topic, for an event that concerns all keys, such as a truncate. */
+  readonly toEveryPartition?: boolean;
   readonly key?: SchemaAndValue;
   readonly value: SchemaAndValue;
   readonly headers?: readonly ConnectHeader[];

@@ -10,7 +10,7 @@ import { type Transformation, openTransforms } from "../transforms/open-transfor
 import { serializeError, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import type { RawHeader, RawRecord } from "./record-transfer.ts";
+import { EVERY_PARTITION, type RawHeader, type RawRecord } from "./record-transfer.ts";
 import { schemaHeaders } from "./schema-headers.ts";
 import type { TaskThread } from "./start-task.ts";
 import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, RecordFailure } from "./thread-calls.ts";
@@ -217,7 +217,8 @@ export class Pipeline {
       timestampMs: given.timestampMs ?? null,
     });
     if (record === null) return null;
-    const { topic, partition, timestampMs, headers } = record;
+    const { topic, timestampMs, headers } = record;
+    const partition = given.toEveryPartition === true ? EVERY_PARTITION : record.partition;
     const { key: ofKey, value: ofValue, header } = this.#converters;
     this.#at("KEY_CONVERTER", ofKey.name);
     const key = markHandled(ofKey.part.fromConnect(topic, record.key));

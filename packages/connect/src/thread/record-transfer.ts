@@ -8,6 +8,9 @@ export interface RawHeader {
   readonly value: Uint8Array | null;
 }
 
+/** The `partition` of a source record of which each partition gets a copy. */
+export const EVERY_PARTITION = -2;
+
 /** A serialized record. */
 export interface RawRecord {
   readonly topic: string;
@@ -105,7 +108,7 @@ export function decodeTransferred({ count, topics, bytes, numbers, headers }: En
     const partition = numbers[from + 1]!;
     records.push({
       topic: topics[numbers[from]!]!,
-      partition: partition < 0 ? null : partition,
+      partition: partition === -1 ? null : partition,
       offset: numbers[from + 2]!,
       timestampMs: numbers[from + 3]!,
       key: take(numbers[from + 4]!),

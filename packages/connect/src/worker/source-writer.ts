@@ -5,7 +5,7 @@
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, isRecordFailure, KafkaError, Producer, type ProducerRecord, sleep } from "@vitrine/kafka-client";
 import type { Compression } from "@vitrine/protocol";
-import type { RawRecord } from "../thread/record-transfer.ts";
+import { EVERY_PARTITION, type RawRecord } from "../thread/record-transfer.ts";
 import type { RecordLocations } from "../thread/thread-calls.ts";
 import { restartIfTopicDeleted, TaskRestart } from "./task-restart.ts";
 import { isRetriable } from "./transient-errors.ts";
@@ -120,7 +120,10 @@ export class SourceWriter {
       const count = counts.get(topic)!;
       const partition = record.partition ?? (key === null ? turn % count : null);
       const timestampMs = record.timestampMs < 0 ? nowMs : record.timestampMs;
-      if (partition !== null && partition >= count)
+      if (partition === EVERY_PARTITION)
+        for (let each = 0; each < count; each++)
+          pending.push({ index, topic, partition: each, key, value, headers, timestampMs });
+      else if (partition !== null && partition >= count)
         this.#skip(`${topic} has ${count} partitions, but the record specifies partition ${partition}`);
       else pending.push({ index, topic, partition, key, value, headers, timestampMs });
     }
