@@ -62,7 +62,7 @@ test("CN1 CN23 a connector is created with its target state, and deleted with al
   expect(table.row("a-1")).toMatchObject({ target: "RUNNING", tasks: [] });
   expect(records.slice(0, 2)).toEqual([
     { key: "target-state-a-1", value: { state: "PAUSED", "state.v2": "STOPPED" } },
-    { key: "connector-a-1", value: { properties: { x: "1", name: "a-1" } } },
+    { key: "connector-a-1", value: { properties: { x: "1", name: "a-1" }, "vitrine.defaults": "0.7" } },
   ]);
 });
 

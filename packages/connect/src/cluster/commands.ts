@@ -1,7 +1,8 @@
 /** Connector commands. Each returns the records to write to the config topic, or an error with a message. */
 import { objectOf } from "@vitrine/core";
+import { DEFAULTS } from "../plugin/setting.ts";
 import { nameError } from "./connector-name.ts";
-import { type ConnectorTable, RESTORE_KEY, type Settings, type TargetState } from "./connector-table.ts";
+import { type ConnectorTable, defaultsOf, RESTORE_KEY, type Settings, type TargetState } from "./connector-table.ts";
 import type { StateRecord } from "./state-record.ts";
 
 export interface CommandFailure {
@@ -38,7 +39,11 @@ export function configure(table: ConnectorTable, { name, config, mustBeNew, init
       "invalid",
       `name=${named} in the configuration does not match the connector name ${name} in the request`,
     );
-  const record = { key: `connector-${name}`, value: { properties: propertiesOf(new Map(config).set("name", name)) } };
+  const properties = propertiesOf(new Map(config).set("name", name));
+  const defaults = defaultsOf(config, table.row(name));
+  // Release 0.6.0 and Apache Kafka write only `properties`.
+  const value = defaults === "0.6" ? { properties } : { properties, [DEFAULTS]: defaults };
+  const record = { key: `connector-${name}`, value };
   const targetRecords = initialState === null ? [] : [targetRecord(name, initialState)];
   // The target state is written first, so that no worker starts the connector in another state.
   return { ok: true, records: [...targetRecords, record] };

@@ -1,5 +1,6 @@
 /** The connectors in the config topic. Loading and normal operation use the same `apply`. */
 import { isObject } from "@vitrine/formats/json";
+import { DEFAULTS, type Defaults } from "../plugin/setting.ts";
 import { textsOf, type StateValue } from "./state-record.ts";
 
 export type TargetState = "RUNNING" | "PAUSED" | "STOPPED";
@@ -11,6 +12,8 @@ export const RESTORE_KEY = "vitrine-restore";
 export interface ConnectorRow {
   readonly name: string;
   readonly config: Settings;
+  /** Stored beside the configuration, so that the REST API returns what the user sent (CN18). */
+  readonly defaults: Defaults;
   /** Offset of its configuration. */
   readonly configAt: number;
   readonly target: TargetState;
@@ -111,6 +114,7 @@ export class ConnectorTable {
     this.#rows.set(name, {
       name,
       config: textsOf(value["properties"]),
+      defaults: value[DEFAULTS] === undefined ? "0.6" : "0.7",
       configAt: offset,
       target: this.#targets.get(name) ?? "RUNNING",
       tasks: before?.tasks ?? [],
@@ -156,6 +160,16 @@ function targetOf(value: StateValue): TargetState | null {
 function taskOf(text: string): readonly [string, number] | readonly [null, -1] {
   const [, name, task] = /^(.+)-(\d{1,6})$/s.exec(text) ?? [];
   return name === undefined ? [null, -1] : [name, Number(task)];
+}
+
+/** The defaults of a configuration that is to replace `stored`, or to create a connector. */
+export function defaultsOf(config: Settings, stored: ConnectorRow | undefined): string {
+  return config.get(DEFAULTS)?.trim() ?? stored?.defaults ?? "0.7";
+}
+
+/** The configuration that the connector and its tasks get. */
+export function runningConfig(row: ConnectorRow): Settings {
+  return new Map(row.config).set(DEFAULTS, row.defaults);
 }
 
 /** Whether the tasks were planned from the latest configuration. */

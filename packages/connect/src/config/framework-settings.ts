@@ -2,7 +2,7 @@
  * The settings that every connector has, under Kafka's names. They appear in `config/validate`, the console's form and
  * the manual.
  */
-import type { SettingDefs } from "../plugin/setting.ts";
+import { DEFAULTS_SETTING, type SettingDefs } from "../plugin/setting.ts";
 import { javaPatternError } from "../java/pattern.ts";
 
 export const COMMON = {
@@ -81,6 +81,7 @@ export const COMMON = {
     default: false,
     group: "Error Handling",
   },
+  ...DEFAULTS_SETTING,
 } as const satisfies SettingDefs;
 
 export const SOURCE = {

@@ -1,6 +1,6 @@
 /** Parses the strings of a configuration into the typed values that a connector receives, and collects all errors. */
 import { type ConfigDef, objectOf, parseConfigValue } from "@vitrine/core";
-import type { ConfigOf, SettingDef, SettingDefs } from "../plugin/setting.ts";
+import { type ConfigOf, DEFAULTS, type SettingDef, type SettingDefs } from "../plugin/setting.ts";
 
 type Typed = boolean | number | string | readonly string[] | null;
 
@@ -15,7 +15,9 @@ export function parseSettings<Defs extends SettingDefs>(
   texts: ReadonlyMap<string, string>,
 ): ParsedSettings<Defs> {
   const errors = new Map<string, readonly string[]>();
+  const hasEarlierDefaults = texts.get(DEFAULTS)?.trim() === "0.6";
   const valueOf = (name: string, def: SettingDef): Typed => {
+    if (hasEarlierDefaults && def.earlierDefault !== undefined && !texts.has(name)) return def.earlierDefault;
     const parsed = parseSetting(name, def, texts.get(name));
     if (parsed.ok) return parsed.value;
     errors.set(name, [parsed.message]);

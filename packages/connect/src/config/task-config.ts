@@ -1,7 +1,7 @@
 /** Reads a task's converters, transforms and error handling policy from its connector's configuration. */
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
-import type { ConfigOf } from "../plugin/setting.ts";
+import { type ConfigOf, DEFAULTS } from "../plugin/setting.ts";
 import type { PartUse, PipelineConfig, PluginRef, TransformUse } from "../thread/thread-calls.ts";
 import { COMMON, SINK, SOURCE } from "./framework-settings.ts";
 import { javaPattern } from "../java/pattern.ts";
@@ -47,7 +47,8 @@ export function readFramework(
       errors.push({ setting, message: `${kind} ${name} not found${hint}` });
     }
     const within = setting.replace(/\.type$/, "");
-    return { plugin: plugin ?? { name, module: null }, settings: below(from, `${within}.`), within };
+    const own = new Map(below(from, `${within}.`)).set(DEFAULTS, common.config[DEFAULTS]);
+    return { plugin: plugin ?? { name, module: null }, settings: own, within };
   };
   const converter = (setting: "key.converter" | "value.converter" | "header.converter") => {
     const own = settings.get(setting);

@@ -41,6 +41,8 @@ export interface PlanContext {
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
 }
 
+export type CleanUpContext = Pick<PlanContext, "connector" | "offsets">;
+
 interface ConnectorBase<Defs extends SettingDefs> {
   /** The value of `connector.class` that selects this connector. */
   readonly name: string;
@@ -65,6 +67,12 @@ interface ConnectorBase<Defs extends SettingDefs> {
     maxTasks: number,
     context: PlanContext,
   ): Promise<readonly TaskConfig[]> | readonly TaskConfig[];
+  /**
+   * Called when the connector is deleted, after its tasks have stopped, to remove what it created in the other system.
+   * The source offsets that it returns are stored for the next connector of this name. An error rejects the deletion,
+   * so the call must be safe to repeat. It has 30 seconds.
+   */
+  cleanUp?(config: ConfigOf<Defs>, context: CleanUpContext): Promise<readonly SourceOffset[] | void>;
 }
 
 export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends ConnectorBase<Defs> {

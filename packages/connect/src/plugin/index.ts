@@ -1,5 +1,6 @@
 /** The plugin API for connectors, converters, transforms and predicates. */
 export {
+  type CleanUpContext,
   type Connector,
   type PlanContext,
   type SettingFault,
@@ -28,5 +29,5 @@ export type * from "./record.ts";
 export { DATE, DECIMAL, TIME, TIMESTAMP } from "./schema.ts";
 export type { ConnectValue, Schema, SchemaAndValue, SchemaField, SchemaType } from "./schema.ts";
 export type { ConfigOf, SettingDef, SettingDefs, SettingType } from "./setting.ts";
-export { unsupportedSetting } from "./setting.ts";
+export { DEFAULTS, DEFAULTS_SETTING, unsupportedSetting } from "./setting.ts";
 export { type PredicatePlugin, type TransformPlugin, definePredicate, defineTransform } from "./transform.ts";

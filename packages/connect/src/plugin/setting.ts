@@ -21,6 +21,8 @@ export interface SettingDef {
   readonly doc: string;
   /** Without a default, the setting is required. With null, it is optional, and null if omitted. */
   readonly default?: boolean | number | string | readonly string[] | null;
+  /** Replaces `default` for a connector with `vitrine.defaults=0.6`. See `DEFAULTS_SETTING`. */
+  readonly earlierDefault?: boolean | number | string | readonly string[] | null;
   /** Inclusive bounds of a number. */
   readonly min?: number;
   readonly max?: number;
@@ -57,8 +59,27 @@ export type SettingDefs = Readonly<Record<string, SettingDef>>;
 export type ConfigOf<Defs extends SettingDefs> = {
   readonly [Name in keyof Defs]: Defs[Name] extends { readonly namePattern: RegExp }
     ? ReadonlyMap<string, TypedValue<Defs[Name]>>
-    : TypedValue<Defs[Name]> | (Defs[Name] extends { readonly default: null } ? null : never);
+    : | TypedValue<Defs[Name]>
+      | (Defs[Name] extends { readonly default: null } | { readonly earlierDefault: null } ? null : never);
 };
+
+export const DEFAULTS = "vitrine.defaults";
+export type Defaults = "0.6" | "0.7";
+
+/**
+ * A connector keeps the defaults with which it was created, so that an upgrade does not change its records (CN18). The
+ * worker passes this setting to the connector, its transforms and its converters. A plugin adds it to its definitions
+ * only if it needs the value for something that has no setting with an `earlierDefault`.
+ */
+export const DEFAULTS_SETTING = {
+  [DEFAULTS]: {
+    type: "string",
+    doc: "The release whose defaults apply. Unset: those with which the connector was created.",
+    default: "0.7",
+    oneOf: ["0.6", "0.7"],
+    hidden: true,
+  },
+} as const satisfies SettingDefs;
 
 /**
  * Defines a setting of the original plugin that selects, hides or routes data and is not implemented. Ignoring it would

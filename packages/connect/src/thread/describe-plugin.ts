@@ -8,7 +8,7 @@ import type { PredicatePlugin, TransformPlugin } from "../plugin/transform.ts";
 export type Plugin = Connector | ConverterPlugin | TransformPlugin | PredicatePlugin;
 
 /** A setting without its functions. */
-export interface SettingDescription extends Omit<SettingDef, "check" | "default"> {
+export interface SettingDescription extends Omit<SettingDef, "check" | "default" | "earlierDefault"> {
   readonly name: string;
   /** It has no default and cannot be left out. */
   readonly required: boolean;
@@ -43,7 +43,7 @@ export function describePlugin(plugin: Plugin): PluginDescription {
 
 export function describeSettings(defs: SettingDefs): SettingDescription[] {
   return Object.entries(defs).map(([name, def]) => {
-    const { check: _check, default: _default, ...rest } = def;
+    const { check: _check, default: _default, earlierDefault: _earlier, ...rest } = def;
     return { ...rest, name, required: def.default === undefined, defaultText: defaultText(def) };
   });
 }

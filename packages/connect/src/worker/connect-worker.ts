@@ -5,7 +5,7 @@
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Producer, readRestoreTimeMs } from "@vitrine/kafka-client";
 import { stopAfterRestore } from "../cluster/commands.ts";
-import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
+import { type ConnectorRow, runningConfig, type Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluster/status-table.ts";
 import { orphanedTasks, type RunningUnit, unitId } from "../cluster/units.ts";
 import { resolveSettings } from "../config/config-providers.ts";
@@ -295,7 +295,7 @@ export class ConnectWorker {
     if (plugin === null)
       throw new Error(`connector class ${row.config.get("connector.class")} not found${this.catalog.loadFailures}`);
     const type = plugin.type === "sink" ? "sink" : "source";
-    const settings = this.#resolved(connector, row.config);
+    const settings = this.#resolved(connector, runningConfig(row));
     const framework = readFramework(
       type,
       settings,

@@ -3,7 +3,13 @@
  * have changed (CN3).
  */
 import { planRecords } from "../cluster/commands.ts";
-import { type ConnectorRow, isPlanned, type Settings, type TargetState } from "../cluster/connector-table.ts";
+import {
+  type ConnectorRow,
+  isPlanned,
+  runningConfig,
+  type Settings,
+  type TargetState,
+} from "../cluster/connector-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
 import { serializeError } from "../thread/call-port.ts";
@@ -87,7 +93,7 @@ export class ConnectorRun implements UnitRun {
           `connector class ${className} not found; GET /connector-plugins lists the installed connectors` +
             catalog.loadFailures,
         );
-      const settings = resolve(row.config);
+      const settings = resolve(runningConfig(row));
       const tasksMax = Number(settings.get("tasks.max") ?? 1);
       const planned = await inspector.call("plan", [row.name, { plugin, settings }, tasksMax]);
       const tasks = planned.tasks.map((task): Settings => new Map(Object.entries(task)));

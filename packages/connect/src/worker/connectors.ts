@@ -16,7 +16,7 @@ import {
   restartTask,
   unknownConnector,
 } from "../cluster/commands.ts";
-import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-table.ts";
+import { type ConnectorRow, defaultsOf, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { Unit, UnitStatus } from "../cluster/status-table.ts";
 import { overrideErrors } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
@@ -24,6 +24,7 @@ import { defaultsFor, deadLetterLoopErrors, negateErrors, readFramework } from "
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
+import { DEFAULTS } from "../plugin/setting.ts";
 import { redactStatus } from "../secrets/redact-status.ts";
 import { definedNames, listedSettings, type SettingDescription } from "../thread/describe-plugin.ts";
 import type { PipelineCheck } from "../thread/thread-calls.ts";
@@ -209,11 +210,10 @@ export class Connectors {
       );
     }
     const type = plugin.type === "sink" ? "sink" : "source";
-    const { settings: given, errors: masked } = secrets.restore(
-      sent,
-      state.connectors.row(sent.get("name") ?? "")?.config,
-    );
-    const { settings, errors: unread } = resolveSettings(given, config["config.providers"]);
+    const stored = state.connectors.row(sent.get("name") ?? "");
+    const { settings: given, errors: masked } = secrets.restore(sent, stored?.config);
+    const withDefaults = new Map(given).set(DEFAULTS, defaultsOf(given, stored));
+    const { settings, errors: unread } = resolveSettings(withDefaults, config["config.providers"]);
     let missing = [...masked, ...unread];
     const framework = readFramework(
       type,
