@@ -198,19 +198,46 @@ const CAPTURED = [
   '{"total":"BOI=","rate":{"scale":3,"value":"BOI="},"due":19797,"created":-1,"opens":3600000999,"parts":["/w==",null]}',
   '{"total":"1234","rate":null,"due":null,"created":253402300799999999,"opens":null,"parts":null}',
 ];
+const READABLE = [
+  '{"total":12.50,"rate":1.250,"due":"2024-03-15","created":"1969-12-31T23:59:59.999999","opens":"01:00:00.000999","parts":[-0.1,null]}',
+  '{"total":-26588.24,"rate":null,"due":null,"created":"9999-12-31T23:59:59.999999","opens":null,"parts":null}',
+];
 const DECODED =
   "12.50,1.250,2024-03-15,1969-12-31T23:59:59.999,01:00:00,[-0.1,null] " +
   "-26588.24,null,null,9999-12-31T23:59:59.999,null,null";
 
-test("XF20 the rows of a database are read by their type header, declared or not", async () => {
+test.each([
+  ["captured", CAPTURED],
+  ["readable", READABLE],
+])("XF20 the %s rows of a database are read by their type header, declared or not", async (topic, rows) => {
   const client = await clientWith(
-    "captured",
-    CAPTURED.map((row) => `{"before":null,"after":${row},"op":"c"}`),
+    topic,
+    rows.map((row) => `{"before":null,"after":${row},"op":"c"}`),
     TYPES,
   );
-  expect(await select(client, "after->* FROM captured")).toBe(DECODED);
-  expect(await select(client, "after->* FROM captured EMIT CHANGES LIMIT 2")).toBe(DECODED);
-  expect(await select(client, "MAX(after->created / 1000) FROM captured")).toBe("change_events 253402300799999");
+  expect(await select(client, `after->* FROM ${topic}`)).toBe(DECODED);
+  expect(await select(client, `after->* FROM ${topic} EMIT CHANGES LIMIT 2`)).toBe(DECODED);
+  await client.run(`CREATE STREAM counts (after STRUCT<due INT, created BIGINT>)
+    WITH (KAFKA_TOPIC='${topic}', VALUE_FORMAT='JSON')`);
+  expect(await select(client, "after->* FROM counts")).toBe("19797,-1 null,253402300799999999");
+  expect(await select(client, `after->due FROM ${topic} WHERE after->due < NOW() AND ROWTIME <= NOW()`)).toBe(
+    "2024-03-15",
+  );
+  await client.run(`CREATE STREAM orders (after STRUCT<total DECIMAL(9, 2), rate DECIMAL(9, 3), due DATE,
+      \`created\` TIMESTAMP, opens TIME, parts ARRAY<DOUBLE>>) WITH (KAFKA_TOPIC='${topic}', VALUE_FORMAT='JSON');
+    CREATE STREAM flat WITH (KAFKA_TOPIC='flat_${topic}') AS SELECT after->* FROM orders`);
+  await until(async () => expect(await select(client, "* FROM flat")).toBe(DECODED));
+  const plans = `change->query->plan->version FROM \`_vitrine-sql-${topic}-commands\` WHERE change->kind = 'query'`;
+  expect(await select(client, plans)).toBe("5");
+  // The results inherit the header, and must not be converted twice.
+  expect(await select(client, `MAX(created), MAX(opens) FROM flat_${topic}`)).toBe("9999-12-31T23:59:59.999,3600000");
+});
+
+test("XF21 the counts of an undeclared topic stay numbers where the query needs that", async () => {
+  const topic = "counted";
+  const events = CAPTURED.map((row) => `{"before":null,"after":${row},"op":"c"}`);
+  const client = await clientWith(topic, events, TYPES);
+  expect(await select(client, `MAX(after->created / 1000) FROM ${topic}`)).toBe("change_events 253402300799999");
   const last = "253402300799999999";
   for (const condition of [
     "# > 1700000000000000",
@@ -218,25 +245,14 @@ test("XF20 the rows of a database are read by their type header, declared or not
     `# IN (${last})`,
     "# > ROWTIME * 1000",
   ]) {
-    const sql = `after->total FROM captured WHERE ${condition.replace("#", "after->created")}`;
+    const sql = `after->total FROM ${topic} WHERE ${condition.replace("#", "after->created")}`;
     expect(await select(client, sql), sql).toBe("-26588.24");
     expect(await select(client, `${sql} EMIT CHANGES LIMIT 1`), sql).toBe("-26588.24");
   }
-  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM captured) WHERE t = ${last}`)).toBe(
+  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM ${topic}) WHERE t = ${last}`)).toBe(
     `change_events ${last}`,
   );
-  expect(await select(client, "after->due FROM captured WHERE after->due = 19797")).toBe("19797");
-  expect(await select(client, "after->due FROM captured WHERE after->due < NOW() AND ROWTIME <= NOW()")).toBe(
-    "2024-03-15",
-  );
-  await client.run(`CREATE STREAM orders (after STRUCT<total DECIMAL(9, 2), rate DECIMAL(9, 3), due DATE,
-      \`created\` TIMESTAMP, opens TIME, parts ARRAY<DOUBLE>>) WITH (KAFKA_TOPIC='captured', VALUE_FORMAT='JSON');
-    CREATE STREAM flat WITH (KAFKA_TOPIC='flattened') AS SELECT after->* FROM orders`);
-  await until(async () => expect(await select(client, "* FROM flat")).toBe(DECODED));
-  const plans = "change->query->plan->version FROM `_vitrine-sql-captured-commands` WHERE change->kind = 'query'";
-  expect(await select(client, plans)).toBe("5");
-  // The results inherit the header, and must not be converted twice.
-  expect(await select(client, "MAX(created), MAX(opens) FROM flattened")).toBe("9999-12-31T23:59:59.999,3600000");
+  expect(await select(client, `after->due FROM ${topic} WHERE after->due = 19797`)).toBe("19797");
 });
 
 test("XF20 a decimal outside the sample widens the scale", async () => {

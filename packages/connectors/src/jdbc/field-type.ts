@@ -3,9 +3,10 @@
  * from either a schema or a type header.
  */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { isMembers } from "@vitrine/connect/plugin";
+import { exactDigits, isMembers } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import { SCALE_MAX } from "@vitrine/formats/decimal";
+import { formatDecimal, parseDecimal, SCALE_MAX, truncateToScale } from "@vitrine/formats/decimal";
+import { LOGICAL_TIMES } from "@vitrine/formats/logical-time";
 import { dateText, decimalText, shortestFloat32, timeText, timestampText } from "./value-text.ts";
 
 export type ColumnKind =
@@ -34,29 +35,18 @@ export interface FieldType {
   readonly isArray: boolean;
   /** Whether JSON without a schema loses the meaning of its values. */
   readonly isEncoded: boolean;
-  /** Whether a type header gave it, so that the record itself has only a number or base64 text. */
+  /** Whether a type header gave it, so that the record itself has only plain JSON. */
   readonly isFromHeader?: true;
-  /** From Connect's encoding, or its JSON form, to a SQL value. A value of another form is returned unchanged. */
-  readonly decode: (value: ConnectValue) => ConnectValue;
+  /**
+   * From Connect's encoding, or one of its JSON forms, to a SQL value. A value of another form is returned unchanged.
+   * `digits` are the `exactDigits` of a number.
+   */
+  readonly decode: (value: ConnectValue, digits?: string) => ConnectValue;
 }
 
-type Decoder = (value: ConnectValue, parameter: number) => ConnectValue;
+type Decoder = (value: ConnectValue, parameter: number, digits?: string) => ConnectValue;
 type Definition = readonly [kind: ColumnKind, decode?: Decoder];
 
-/** Debezium's infinite dates, and the limits of an int32, which earlier releases used for them. */
-const INFINITE_DAYS = new Map([
-  [-622_191_234, "infinity"],
-  [-625_821_272, "-infinity"],
-  [2_147_483_647, "infinity"],
-  [-2_147_483_648, "-infinity"],
-]);
-/** Debezium's infinite timestamps, which it may or may not scale to the unit of the field. */
-const INFINITE_TIMESTAMPS = new Map([
-  [9_223_372_036_825_200_000n, "infinity"],
-  [-9_223_372_036_832_400_000n, "-infinity"],
-  [9_223_372_036_825_200n, "infinity"],
-  [-9_223_372_036_832_400n, "-infinity"],
-]);
 /** Debezium gives an unbounded column the length 2^31 - 1. */
 const PADDED_BITS_MAX = 2 ** 23;
 
@@ -67,29 +57,47 @@ export function bytesOf(value: ConnectValue): Uint8Array {
   return bytes;
 }
 
-const counted =
-  (format: (count: bigint) => string): Decoder =>
-  (value) =>
-    typeof value === "number" || typeof value === "bigint" ? format(BigInt(value)) : value;
-const time = (unitNs: bigint): Definition => ["time", counted((count) => timeText(count * unitNs))];
-const duration = (unitNs: bigint): Definition => ["interval", counted((count) => timeText(count * unitNs))];
-const timestamp = (unitNs: bigint): Definition => [
-  "timestamp",
-  counted((count) => {
-    // In a finer unit the scaled values are ordinary timestamps of the years 2262 and 1677.
-    const canBeInfinite = unitNs === 1_000_000n || count > 10n ** 18n || count < -(10n ** 18n);
-    return (canBeInfinite ? INFINITE_TIMESTAMPS.get(count) : undefined) ?? timestampText(count * unitNs);
-  }),
+const isNumber = (value: ConnectValue) => typeof value === "number" || typeof value === "bigint";
+
+const duration = (unitNs: bigint): Definition => [
+  "interval",
+  (value) => (isNumber(value) ? timeText(BigInt(value) * unitNs) : value),
 ];
 
-const decimal: Decoder = (value, scale) => {
-  if (typeof value !== "string" && !(value instanceof Uint8Array)) return value;
+/** A count and its ISO text give the same SQL text, so that both forms of a key find one row. */
+function counted(label: string, kind: ColumnKind, format: (count: bigint) => string): [string, Definition] {
+  const { textOf, countOf } = LOGICAL_TIMES.get(label)!;
+  const decode: Decoder = (value) => {
+    const count = typeof value === "string" ? countOf(value) : isNumber(value) ? BigInt(value) : null;
+    if (count === null) return value;
+    const text = typeof value === "string" ? value : textOf(value as number | bigint);
+    return text.endsWith("infinity") ? text : format(count);
+  };
+  return [label, [kind, decode]];
+}
+
+const time = (label: string, unitNs: bigint) => counted(label, "time", (count) => timeText(count * unitNs));
+const timestamp = (label: string, unitNs: bigint) =>
+  counted(label, "timestamp", (count) => timestampText(count * unitNs));
+
+/** A JSON number gets the digits that its bytes would give: 12.5 becomes 12.50, and 1e-7 becomes 0.0000001. */
+function decimalOfNumber(digits: string, scaleMin: number): string {
+  const parsed = parseDecimal(digits);
+  if (parsed === null) return digits;
+  const scale = Math.max(parsed.scale, scaleMin, 0);
+  return formatDecimal({ unscaled: truncateToScale(parsed, scale), scale });
+}
+
+const decimal: Decoder = (value, scale, digits) => {
   if (!Number.isInteger(scale) || Math.abs(scale) > SCALE_MAX) throw new Error(`its scale ${scale} is out of range`);
-  return decimalText(bytesOf(value), scale);
+  if (isNumber(value)) return decimalOfNumber(digits ?? String(value), scale);
+  return typeof value === "string" || value instanceof Uint8Array ? decimalText(bytesOf(value), scale) : value;
 };
 
-const variableDecimal: Decoder = (value) =>
-  isMembers(value) ? decimal(value["value"] ?? null, Number(value["scale"])) : value;
+const variableDecimal: Decoder = (value, _, digits) => {
+  if (isMembers(value)) return decimal(value["value"] ?? null, Number(value["scale"]));
+  return isNumber(value) ? decimal(value, 0, digits) : value;
+};
 
 /** Little-endian bytes without trailing zeros. */
 const bits: Decoder = (value, length) => {
@@ -130,13 +138,13 @@ const PLAIN = new Map<string, Definition>([
 const LOGICAL = new Map<string, Definition>([
   ["Decimal", ["decimal", decimal]],
   ["VariableScaleDecimal", ["decimal", variableDecimal]],
-  ["Date", ["date", counted((days) => INFINITE_DAYS.get(Number(days)) ?? dateText(Number(days)))]],
-  ["Time", time(1_000_000n)],
-  ["MicroTime", time(1_000n)],
-  ["NanoTime", time(1n)],
-  ["Timestamp", timestamp(1_000_000n)],
-  ["MicroTimestamp", timestamp(1_000n)],
-  ["NanoTimestamp", timestamp(1n)],
+  counted("Date", "date", (days) => dateText(Number(days))),
+  time("Time", 1_000_000n),
+  time("MicroTime", 1_000n),
+  time("NanoTime", 1n),
+  timestamp("Timestamp", 1_000_000n),
+  timestamp("MicroTimestamp", 1_000n),
+  timestamp("NanoTimestamp", 1n),
   ["IsoDate", ["date", isoText]],
   ["IsoTime", ["time", isoText]],
   ["IsoTimestamp", ["timestamp", isoText]],
@@ -173,9 +181,10 @@ export function fieldType(label: string): FieldType {
   const [kind, decoder] = definition;
   const isArray = dimensions !== "";
   if (decoder === undefined) return { kind, isArray, isEncoded: isArray, decode: unchanged };
-  const decode = (value: ConnectValue): ConnectValue => {
+  const decode = (value: ConnectValue, digits?: string): ConnectValue => {
     if (value === null) return null;
-    return isArray && Array.isArray(value) ? value.map(decode) : decoder(value, Number(parameter));
+    if (!isArray || !Array.isArray(value)) return decoder(value, Number(parameter), digits);
+    return value.map((item: ConnectValue, at) => decode(item, exactDigits(value, String(at))));
   };
   // The inner arrays of a nested array may differ in length, which PostgreSQL does not allow.
   const isNested = dimensions.length > 2;

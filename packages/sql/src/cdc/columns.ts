@@ -4,7 +4,7 @@ import { matchNames, withoutSystemNames, withUpperCaseNames } from "../formats/f
 import { inferJsonType } from "../formats/infer-json.ts";
 import { decimalOfScale } from "../formats/infer-labelled.ts";
 import { jsonReaderFor } from "../formats/json-reader.ts";
-import { type Label, variableScaleOf } from "../formats/type-header.ts";
+import { type Label, placesOf } from "../formats/type-header.ts";
 import { ValueError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import {
@@ -50,9 +50,7 @@ function typeOfLabel({ name, scale, dimensions }: Label, samples: readonly unkno
   if (name === "Decimal") type = decimalOfScale(scale);
   if (name === "VariableScaleDecimal")
     type = decimalOfScale(
-      samples
-        .flat(dimensions)
-        .reduce<number>((max, json) => Math.max(max, variableScaleOf(json) ?? 0), VARIABLE_SCALE_MIN),
+      samples.flat(dimensions).reduce<number>((max, json) => Math.max(max, placesOf(json)), VARIABLE_SCALE_MIN),
     );
   return Array.from({ length: dimensions }).reduce<SqlType>(arrayType, type);
 }

@@ -124,6 +124,11 @@ test.each([
   ["ZonedTime", "10:00:00Z", "10:00:00"],
   ["Decimal", ["BOI=", null], ["1.25", null]],
   ["VariableScaleDecimal", { scale: 1, value: "BOI=" }, "125"],
+  ["Decimal", [1.25, 1e-7], ["1.25", "0.0000001"]],
+  ["VariableScaleDecimal", 125, "125"],
+  ["Date", "-infinity", "-infinity"],
+  ["Time", "00:01:01", "00:01:01.000"],
+  ["MicroTimestamp", "1969-12-31T23:59:59.5", "1969-12-31T23:59:59.500"],
   ["float32", Math.fround(0.1), 0.1],
   ["int64", 2n ** 60n, "1152921504606846976"],
 ])("XD1 the %s %s is stored as %j", (name, json, expected) => {

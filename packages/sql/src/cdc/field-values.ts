@@ -2,6 +2,8 @@
  * Gives the fields of a change event one form, whatever their encoding: decimals, long integers and times are exact
  * text, and bytes are base64 (XD1). Rows are stored in this form, so that a column can be added later (XD4).
  */
+import { LOGICAL_TIMES } from "@vitrine/formats/logical-time";
+import { Big } from "big.js";
 import { isJsonObject } from "../formats/infer-json.ts";
 import { readDecimal } from "../formats/registry/decimals.ts";
 import { type Label, variableScaleOf } from "../formats/type-header.ts";
@@ -60,9 +62,10 @@ function isoText(ns: bigint): string {
   return date.toISOString().slice(0, -1) + String(belowMs).padStart(6, "0").replace(/0+$/, "");
 }
 
-function timeValue(value: number | string, name: string): Plain {
+function timeValue(given: number | string, name: string): Plain {
+  const value = (typeof given === "string" ? LOGICAL_TIMES.get(name)?.countOf(given) : null) ?? given;
   const [, unit = "", kind] = /^(Micro|Nano)?(Date|Time|Timestamp)$/.exec(name) ?? [];
-  if (kind === undefined || !/^-?\d{1,19}$/.test(String(value))) return value;
+  if (kind === undefined || !/^-?\d{1,19}$/.test(String(value))) return given;
   if (kind === "Date") return isoText(BigInt(value) * BigInt(DAY_MS) * NS_PER_MS).split("T")[0]!;
   const text = isoText(BigInt(value) * NS_PER_UNIT.get(unit)!);
   if (kind === "Timestamp") return text;
@@ -77,6 +80,11 @@ function decimalText(base64: string, scale: number): string {
   }
 }
 
+/** The text that `decimalText` gives for the same decimal. An exponent could make that text huge. */
+function numberText(value: number | string): Plain {
+  return /^-?[\d.]+(?:e[+-]?\d{1,3})?$/i.test(String(value)) ? new Big(value).toFixed() : value;
+}
+
 /** `json` is the value as Connect's JSON converter writes it. */
 export function plainValue(json: unknown, type: FieldType | undefined): Plain {
   if (Array.isArray(json)) return json.map((item) => plainValue(item, type));
@@ -87,8 +95,8 @@ export function plainValue(json: unknown, type: FieldType | undefined): Plain {
     const own = name === "VariableScaleDecimal" ? variableScaleOf(value) : null;
     return own === null ? value : decimalText(String(Reflect.get(value, "value")), own);
   }
-  // With `decimal.format=NUMERIC`, it already is a number.
-  if (name === "Decimal") return typeof json === "string" ? decimalText(json, scale) : value;
+  if (name === "Decimal" && typeof json === "string") return decimalText(json, scale);
+  if (name.endsWith("Decimal")) return typeof json === "string" ? value : numberText(value);
   if (/^(?:IsoDate|IsoTime|ZonedTime)$/.test(name)) return String(value).replace(/Z$/, "");
   if (name === "float32" && typeof value === "number") return shortestFloat32(value);
   return timeValue(value, name);

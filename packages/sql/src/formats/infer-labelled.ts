@@ -14,7 +14,7 @@ import {
 } from "../language/types.ts";
 import { matchNames } from "./field-names.ts";
 import { isJsonObject, UNSAMPLED } from "./infer-json.ts";
-import { ENVELOPE_ROWS, type Label, variableScaleOf } from "./type-header.ts";
+import { ENVELOPE_ROWS, type Label, placesOf } from "./type-header.ts";
 
 /** The header has no precision. */
 const INTEGER_DIGITS = 38;
@@ -27,7 +27,7 @@ export function decimalOfScale(given: number): SqlType {
 function scalarTypeOf({ name, scale }: Label, values: readonly unknown[], inferred: SqlType): SqlType | null {
   if (name === "Decimal") return decimalOfScale(scale);
   if (name === "VariableScaleDecimal")
-    return decimalOfScale(values.reduce<number>((max, json) => Math.max(max, variableScaleOf(json) ?? 0), 0));
+    return decimalOfScale(values.reduce<number>((max, json) => Math.max(max, placesOf(json)), 0));
   if (name === "Date") return DATE;
   if (/^(?:Micro|Nano)?Time(?:stamp)?$/.test(name)) return name.endsWith("stamp") ? TIMESTAMP : TIME;
   if (name.startsWith("float")) return DOUBLE;

@@ -7,7 +7,7 @@ import { matchNames, withoutSystemNames, withUpperCaseNames } from "./field-name
 import { inferJsonType, isJsonObject, UNSAMPLED } from "./infer-json.ts";
 import { decimalOfScale } from "./infer-labelled.ts";
 import { jsonIn, textIn } from "./sniff.ts";
-import { variableScaleOf } from "./type-header.ts";
+import { placesOf } from "./type-header.ts";
 
 /**
  * The types stay as they are if they come from a schema, or if the bytes are not in the topic's format. With
@@ -72,7 +72,7 @@ function widen(type: SqlType, json: unknown, resolves: boolean): SqlType {
   if (json === null || json === undefined) return type;
   if (type === UNSAMPLED && resolves) return Array.isArray(json) || isJsonObject(json) ? STRING : inferJsonType([json]);
   // These come from a type header, and their encoded form would be useless as text.
-  if (type.kind === "DECIMAL") return decimalOfScale(Math.max(type.scale, variableScaleOf(json) ?? 0));
+  if (type.kind === "DECIMAL") return decimalOfScale(Math.max(type.scale, placesOf(json)));
   if (["STRING", "DATE", "TIME", "TIMESTAMP"].includes(type.kind)) return type;
   const add = (known: SqlType, item: unknown) => widen(known, item, resolves);
   if (type.kind === "ARRAY" && Array.isArray(json)) return { ...type, item: json.reduce<SqlType>(add, type.item) };

@@ -1,8 +1,10 @@
 /**
- * JSON without a schema has "BOI=" for 12.50, and times in several units. The database sources name the types of a
- * row's fields in a header, such as `id=int32&total=Decimal:2`, by which SQL reads them (XF20).
+ * JSON without a schema has 12.50 as a number or as "BOI=", and times as text or in several units. The database sources
+ * name the types of a row's fields in a header, such as `id=int32&total=Decimal:2`, by which SQL reads them (XF20).
  */
 import { TIMES_HEADER, TYPE_HEADERS } from "@vitrine/core";
+import { parseDecimal } from "@vitrine/formats/decimal";
+import { LOGICAL_TIMES } from "@vitrine/formats/logical-time";
 import type { Header } from "@vitrine/streams";
 import type { TopicLayout } from "../catalog/definitions.ts";
 import type { Field, SqlType } from "../language/types.ts";
@@ -64,7 +66,7 @@ export function perTypeHeader<Result>(compute: (header: string) => Result): (hea
   };
 }
 
-/** With `decimal.format=NUMERIC`, the value already is a number. */
+/** A number stays as it is. */
 function decimalText(json: unknown, scale: number): unknown {
   const isEncoded = typeof json === "string" && json.length % 4 === 0 && BASE64.test(json);
   return isEncoded ? readDecimal(Buffer.from(json, "base64"), scale).toString() : json;
@@ -75,6 +77,12 @@ export function variableScaleOf(json: unknown): number | null {
   const scale: unknown = isJsonObject(json) ? Reflect.get(json, "scale") : null;
   const text = JSON.stringify(scale ?? null);
   return /^-?\d{1,5}$/.test(text) ? Number(text) : null;
+}
+
+/** The decimal places of a VariableScaleDecimal in either form; 0 for other values. */
+export function placesOf(json: unknown): number {
+  const isNumber = typeof json === "number" || JSON.isRawJSON(json);
+  return (isNumber ? parseDecimal(JSON.stringify(json))?.scale : variableScaleOf(json)) ?? 0;
 }
 
 function variableDecimalText(json: unknown): unknown {
@@ -91,13 +99,29 @@ function millisecondsOf(json: unknown, unitsPerMs: bigint): unknown {
   return Number(ms > SAFE_MAX ? SAFE_MAX : ms < -SAFE_MAX ? -SAFE_MAX : ms);
 }
 
-/** Null if the column takes the JSON as it is, as a STRING does, or a BIGINT for microseconds. */
+/** Null if the column takes the JSON as it is, as a STRING does. */
 function fieldDecoder(label: Label, type: SqlType): JsonDecoder | null {
-  const { name, scale } = label;
+  const { name } = label;
   if (type.kind === "ARRAY") {
     const decode = fieldDecoder(label, type.item);
     return decode && ((json) => (Array.isArray(json) ? json.map(decode) : json));
   }
+  const decode = encodedDecoder(label, type);
+  const time = LOGICAL_TIMES.get(name);
+  const takesCount = isNumeric(type) || type.kind.startsWith("TIME") || (type.kind === "DATE" && name === "Date");
+  if (time === undefined || !takesCount) return decode;
+  // ISO text is read like its count, so a BIGINT still gets microseconds, and 24:00:00 and the infinities fit.
+  return (json) => {
+    const count = typeof json === "string" ? time.countOf(json) : null;
+    const given = count === null ? json : exactCount(count);
+    return decode === null ? given : decode(given);
+  };
+}
+
+const exactCount = (count: bigint) =>
+  Number.isSafeInteger(Number(count)) ? Number(count) : JSON.rawJSON(String(count));
+
+function encodedDecoder({ name, scale }: Label, type: SqlType): JsonDecoder | null {
   if (isNumeric(type) && name === "Decimal") return (json) => decimalText(json, scale);
   if (isNumeric(type)) return name === "VariableScaleDecimal" ? variableDecimalText : null;
   if (type.kind !== "DATE" && type.kind !== "TIME" && type.kind !== "TIMESTAMP") return null;

@@ -27,6 +27,8 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
+  /** The exact text of a decimal that is a JSON number, until it is decoded. */
+  readonly digits?: string | undefined;
   /** The original value, if a type header decoded it. */
   readonly encoded?: ConnectValue | undefined;
   /** A created table gets its column, but an existing table need not have one. */
@@ -229,10 +231,10 @@ function valueCells(
 function cellsOf(row: Members, types: FieldTypes | null, times: FieldTypes | null = null): readonly Cell[] {
   const cells = Object.keys(row).map((name): Cell => {
     const value = ownValue(row, name)!;
+    const type = types?.get(name) ?? null;
     const digits = typeof value === "number" ? exactDigits(row, name) : undefined;
-    return digits === undefined
-      ? { name, type: types?.get(name) ?? null, value }
-      : { name, type: DIGITS, value: digits };
+    if (digits === undefined) return { name, type, value };
+    return type?.kind === "decimal" ? { name, type, value, digits } : { name, type: DIGITS, value: digits };
   });
   // A type header is then that of the query's input, which has other fields.
   if (times !== null) return cells.map((cell) => asSqlTime(cell, times.get(cell.name)));
@@ -304,7 +306,7 @@ function decoded(cell: Cell): Cell {
   const { name, type, value } = cell;
   if (!type?.isEncoded) return cell;
   try {
-    return { ...cell, value: type.decode(value), encoded: type.isFromHeader && value };
+    return { ...cell, value: type.decode(value, cell.digits), encoded: type.isFromHeader && value };
   } catch (error) {
     const reason = (error as Error).message;
     throw new RecordError(`${excerpt(value)} in the field ${name} is not a valid ${type.kind} value: ${reason}`);
@@ -403,7 +405,7 @@ function singleKey(key: SchemaAndValue, column: string, type: FieldType | undefi
   // Debezium's dates and times are counts, such as of days, which arrive here as text.
   const isTime = type.kind === "date" || type.kind === "time" || type.kind === "timestamp";
   const isCount = isTime && typeof value === "string" && INTEGER_TEXT.test(value);
-  return { name: column, type, value: isCount ? BigInt(value) : value };
+  return { name: column, type, value: isCount ? BigInt(value) : value, digits: exactDigits(key, "value") };
 }
 
 export function objectIn(value: ConnectValue): Members | null {
@@ -431,5 +433,7 @@ function otherKeyOf(record: SinkRecord, type: RowChange["type"], keys: readonly 
   const header = record.headers.find(({ key }) => key === name);
   const fields = header === undefined ? null : objectIn(header.value);
   if (fields === null || !keys.every((key) => Object.hasOwn(fields, key.name))) return null;
-  return keys.map((key) => decoded({ ...key, value: ownValue(fields, key.name)! }));
+  return keys.map((key) =>
+    decoded({ ...key, value: ownValue(fields, key.name)!, digits: exactDigits(fields, key.name) }),
+  );
 }
