@@ -7,7 +7,7 @@ import { startSink, startSource } from "@vitrine/connect/testing";
 import { describeSourceContract } from "@vitrine/connectors/contract";
 import { documented } from "@vitrine/connectors/documented";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { outageOf, sink, source, withProgram } from "../../fixtures/connect/connector-servers.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
@@ -219,20 +219,19 @@ withProgram("postgres", (path) => {
     );
 
   describe("source", () => {
-    test("IO141 rows that share a timestamp are not skipped across batches and restarts", async () => {
+    test("IO141 rows that share a timestamp are neither skipped nor repeated across batches and restarts", async () => {
       await query(`CREATE TABLE ties (id serial, at timestamp NOT NULL);
         INSERT INTO ties (at) SELECT '2020-01-01'::timestamp + (g / 7) * interval '1 us' FROM generate_series(0, 69) g`);
       const settings = polling("ties", { mode: "timestamp", "timestamp.column.name": "at", "batch.max.rows": "5" });
-      const seen = new Set<number>();
+      const seen: number[] = [];
       let offsets = new Map();
-      // Each task finishes one timestamp and stops within the next.
-      for (let run = 0; run < 10; run++) {
+      while (seen.length < 70) {
         const task = await startSource(source("JdbcSource"), settings, { offsets });
-        for (const id of idsOf(await task.next(7))) seen.add(id);
+        seen.push(...idsOf(await task.next(1)));
         await task.stop();
         offsets = new Map(task.offsets);
       }
-      expect(seen.size).toBe(70);
+      expect([seen.length, new Set(seen).size]).toEqual([70, 70]);
       expect([...offsets.values()]).toMatchObject([{ timestamp: 1_577_836_800_000, timestamp_nanos: 9_000 }]);
     });
 
@@ -248,6 +247,20 @@ withProgram("postgres", (path) => {
       );
       expect(idsOf(await task.next(1))).toEqual([1]);
       await task.stop();
+    });
+
+    test("IO146 a standby is read only with timestamp.delay.interval.ms", async () => {
+      await query("CREATE TABLE replicated (id serial); INSERT INTO replicated DEFAULT VALUES");
+      await server.end("SIGINT");
+      writeFileSync(join(server.dataDir, "data", "standby.signal"), "");
+      await server.start();
+      onTestFinished(async () => void (await query("SELECT pg_promote()")));
+      const read = async (settings: Settings) => {
+        const task = await startSource(source("JdbcSource"), polling("replicated", settings));
+        return idsOf(await task.next(1).finally(() => task.stop()));
+      };
+      await expect(read({})).rejects.toThrow("connect to the primary");
+      expect(await read({ "timestamp.delay.interval.ms": "50" })).toEqual([1]);
     });
 
     test("IO142 a truncated table is read again, and a rewritten one is not", async () => {

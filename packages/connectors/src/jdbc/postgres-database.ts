@@ -9,6 +9,8 @@ import { type Account, connectPostgres } from "./postgres-connection.ts";
 /** Per statement; the protocol counts parameters with 16 bits. */
 const PARAMETERS_MAX = 60_000;
 const ROWS_MAX = 1_000;
+/** The two keys of a shared advisory lock that marks a cursor's transaction as one that no source need wait for. */
+export const READER_LOCK = "1986622578, 1";
 
 const TYPES: Readonly<Record<ColumnKind, string>> = {
   integer: "BIGINT",
@@ -131,7 +133,7 @@ class PostgresDatabase implements Database {
   }
 
   async openCursor(sql: string, values: SqlRow = []): Promise<Cursor> {
-    await this.execute("BEGIN READ ONLY");
+    await this.execute(`BEGIN READ ONLY; SELECT pg_try_advisory_xact_lock_shared(${READER_LOCK})`);
     await this.execute(`DECLARE polled NO SCROLL CURSOR FOR ${sql}`, values);
     const { fields } = await this.#run("FETCH 0 FROM polled", []);
     const types = await this.#baseTypes(fields.map((field) => [field.dataTypeID, field.dataTypeModifier]));

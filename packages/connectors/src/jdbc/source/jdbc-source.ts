@@ -26,6 +26,7 @@ class JdbcSourceTask implements SourceTask {
   /** By label. */
   #tables = new Map<string, Scheduled>();
   #listingDueMs = 0;
+  #problems: readonly string[] = [];
   #current: { readonly table: Scheduled; readonly batches: AsyncGenerator<SourceRecord[], void> } | null = null;
   /** A read that a pause interrupted; the next poll takes its result. */
   #reading: Promise<readonly SourceRecord[]> | null = null;
@@ -76,6 +77,7 @@ class JdbcSourceTask implements SourceTask {
       const context = { database, config: this.#config, log: this.#context!.log };
       this.#current ??= { table, batches: pollTable(table.state, context) };
       const { done, value } = await this.#current.batches.next();
+      this.#reportProblems();
       if (!done) return value;
       this.#current = null;
       table.dueMs = performance.now() + this.#config["poll.interval.ms"];
@@ -85,6 +87,13 @@ class JdbcSourceTask implements SourceTask {
       await this.stop();
       throw databaseError(this.#connection.address, `failed to read ${what}`, error);
     }
+  }
+
+  #reportProblems(): void {
+    const states = [...this.#tables.values()].map(({ state }) => state);
+    const problems = states.flatMap(({ table, problem }) => (problem ? [`${table.label}: ${problem}`] : []));
+    if (problems.join() !== this.#problems.join()) this.#context!.reportProblems(problems);
+    this.#problems = problems;
   }
 
   #nextTable(): Scheduled | undefined {

@@ -18,6 +18,8 @@ export interface Statement {
 export class PollQuery {
   /** How many columns precede the table's own in a result. */
   readonly positionColumns: number;
+  /** The name of the incrementing column, if the mode has one. */
+  readonly idName: string | null = null;
   readonly #database: Database;
   readonly #config: SourceConfig;
   readonly #from: string;
@@ -38,7 +40,11 @@ export class PollQuery {
         );
       return found.map(({ name }) => quoted(name));
     };
-    if (config.mode.endsWith("incrementing")) this.#incrementing = checked([incrementingColumn(table, columns)])[0]!;
+    if (config.mode.endsWith("incrementing")) {
+      const found = incrementingColumn(table, columns);
+      this.idName = found.name;
+      this.#incrementing = checked([found])[0]!;
+    }
     if (config.mode.startsWith("timestamp")) {
       const found = timestampColumns(database, table, columns);
       const first = found.length === 1 ? checked(found)[0]! : `COALESCE(${checked(found).join(", ")})`;
@@ -57,18 +63,22 @@ export class PollQuery {
     return epochUs + (now < soon ? now : soon);
   }
 
-  after({ timestampUs, incrementing }: RowPosition, nowUs: bigint): Statement {
+  /** `end` is the instant from which rows may still appear, or without a timestamp, the last id (null: any). */
+  after({ timestampUs, incrementing }: RowPosition, end: bigint | null): Statement {
     const order = this.#order();
     const values: SqlValue[] = [];
     const bind = (value: SqlValue) => this.#database.placeholder(values.push(value) - 1);
     const conditions = order.map((expression) => `${expression} IS NOT NULL`);
     const [time, id] = [this.#timestamp, this.#incrementing];
     if (time !== null) {
-      conditions.push(`${time} < ${bind(this.#timeValue(this.#endUs(nowUs)))}`);
+      conditions.push(`${time} < ${bind(this.#timeValue(this.#endUs(end!)))}`);
       if (timestampUs !== null && id !== null && incrementing !== null)
         conditions.push(`(${time}, ${id}) > (${bind(this.#timeValue(timestampUs))}, ${bind(incrementing)})`);
       else if (timestampUs !== null) conditions.push(`${time} > ${bind(this.#timeValue(timestampUs))}`);
-    } else if (id !== null && incrementing !== null) conditions.push(`${id} > ${bind(incrementing)}`);
+    } else if (id !== null) {
+      if (incrementing !== null) conditions.push(`${id} > ${bind(incrementing)}`);
+      if (end !== null) conditions.push(`${id} <= ${bind(end)}`);
+    }
     if (order.length === 0) return { sql: `SELECT * FROM ${this.#from}`, values };
     const positions = order.map((_, index) => index + 1).join(", ");
     return { sql: `${this.#select()} WHERE ${conditions.join(" AND ")} ORDER BY ${positions}`, values };
@@ -84,6 +94,18 @@ export class PollQuery {
     return { sql: `${this.#select()} WHERE ${conditions.join(" AND ")}`, values };
   }
 
+  /** The greatest id after this position, and how many there are. Without a position, they are not counted. */
+  idsAfter({ incrementing }: RowPosition): Statement {
+    const id = this.#incrementing;
+    if (incrementing === null) return { sql: this.greatest(), values: [] };
+    const sql = `SELECT max(${id}), count(DISTINCT ${id}) FROM ${this.#from} WHERE ${id} > ${this.#database.placeholder(0)}`;
+    return { sql, values: [incrementing] };
+  }
+
+  nothing(): Statement {
+    return { sql: `${this.#select()} LIMIT 0`, values: [] };
+  }
+
   /** The greatest value of the incrementing column. */
   greatest(): string {
     return `SELECT max(${this.#incrementing}) FROM ${this.#from}`;
@@ -91,12 +113,17 @@ export class PollQuery {
 
   positionOf(row: SqlRow): RowPosition {
     const time = this.#timestamp === null ? null : row[0]!;
-    const id = this.#incrementing === null ? null : String(row[this.positionColumns - 1]);
-    if (id !== null && !/^-?\d+$/.test(id)) throw new Error(`${id} in the incrementing column is not an integer`);
     return {
       timestampUs: time === null || typeof time === "bigint" ? time : epochUsOf(time, "UTC"),
-      incrementing: id === null ? null : BigInt(id),
+      incrementing: this.#incrementing === null ? null : this.idOf(row[this.positionColumns - 1]!),
     };
+  }
+
+  idOf(value: SqlValue): bigint | null {
+    if (value === null) return null;
+    const id = String(value);
+    if (!/^-?\d+$/.test(id)) throw new Error(`${id} in the incrementing column is not an integer`);
+    return BigInt(id);
   }
 
   /** A timestamp is read only once no new row can get it: after its second has ended, or a date's day (IO141). */

@@ -1,6 +1,6 @@
 /** The settings of Confluent's JDBC source. */
 import type { ConfigOf, SettingDefs, SettingFault } from "@vitrine/connect/plugin";
-import { unsupportedSetting } from "@vitrine/connect/plugin";
+import { DEFAULTS_SETTING, unsupportedSetting } from "@vitrine/connect/plugin";
 import { patternsError } from "../../name-patterns.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
 import { timeZoneProblem } from "../time-zone.ts";
@@ -18,6 +18,7 @@ function mappingProblem(list: string): string | null {
 }
 
 export const SOURCE_SETTINGS = {
+  ...DEFAULTS_SETTING,
   ...CONNECTION_URL,
   "connection.user": CONNECTION_USER,
   "connection.password": CONNECTION_PASSWORD,
@@ -100,7 +101,8 @@ export const SOURCE_SETTINGS = {
   },
   "timestamp.delay.interval.ms": {
     type: "long",
-    doc: "How old a row's timestamp must be before it is read; set it above the longest transaction.",
+    doc: "An extra wait before a row is read, for timestamps from another clock, or a standby.",
+    importance: "low",
     default: 0,
     min: 0,
   },

@@ -41,22 +41,24 @@ describeSourceContract(
   { hasServer: false },
 );
 
-test.each(["timestamp", "timestamp+incrementing"])("IO141 %s skips no row wherever it restarts", async (mode) => {
-  const times = ["10:00:00.000001", "10:00:00.000002", "10:00:01", "10:00:01", "10:00:01.000", "10:00:02"];
-  const rows = times.map((time, id) => `(${id}, '2020-01-01${id % 2 === 0 ? "T" : " "}${time}')`);
-  const { connection } = database(`CREATE TABLE t (id INTEGER PRIMARY KEY, at DATETIME NOT NULL);
+test.each(["timestamp", "timestamp+incrementing"])(
+  "IO141 %s resumes at the next row wherever it restarts",
+  async (mode) => {
+    const times = ["10:00:00.000001", "10:00:00.000002", "10:00:01", "10:00:01", "10:00:01.000", "10:00:02"];
+    const rows = times.map((time, id) => `(${id}, '2020-01-01${id % 2 === 0 ? "T" : " "}${time}')`);
+    const { connection } = database(`CREATE TABLE t (id INTEGER PRIMARY KEY, at DATETIME NOT NULL);
     INSERT INTO t VALUES ${rows.join(", ")}, (9, '9999-01-01')`);
-  const settings = { ...connection, mode, "timestamp.column.name": "at", "batch.max.rows": "1" };
-  for (let count = 1; count < times.length; count++) {
-    const first = await startSource(jdbcSource, settings);
-    await first.next(count);
-    await first.stop();
-    const resumesAt = mode === "timestamp" && (count === 3 || count === 4) ? 2 : count;
-    const second = await startSource(jdbcSource, settings, { offsets: first.offsets });
-    expect(idsOf(await second.next(times.length - resumesAt))).toEqual([...times.keys()].slice(resumesAt));
-    await second.stop();
-  }
-});
+    const settings = { ...connection, mode, "timestamp.column.name": "at", "batch.max.rows": "1" };
+    for (let count = 1; count < times.length; count++) {
+      const first = await startSource(jdbcSource, settings);
+      const resumesAt = (await first.next(count)).length;
+      await first.stop();
+      const second = await startSource(jdbcSource, settings, { offsets: first.offsets });
+      expect(idsOf(await second.next(times.length - resumesAt))).toEqual([...times.keys()].slice(resumesAt));
+      await second.stop();
+    }
+  },
+);
 
 test("IO142 a replaced or emptied table is read again, and an unrelated schema change repeats nothing", async () => {
   const create = "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT)";

@@ -56,6 +56,14 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     expect(await ids()).toEqual([5, 1]);
   });
 
+  test("rows with one timestamp share a batch, up to a limit (IO141)", async () => {
+    const { db, batches } = await start(create(FILLED), "timestamp");
+    const sizes = () => Array.fromAsync(batches(), (batch) => batch.length);
+    expect(await sizes()).toEqual([3, 1]);
+    await db.run(`INSERT INTO t VALUES ${Array.from({ length: 205 }, () => "(5, '2020-01-04')").join()}`);
+    expect(await sizes()).toEqual([200, 5]);
+  });
+
   test("an offset covers a timestamp only with its last row (IO141)", async () => {
     const { poll } = await start(create(FILLED), "timestamp");
     const timestamps = (await poll()).map(({ sourceOffset }) => sourceOffset["timestamp"]);

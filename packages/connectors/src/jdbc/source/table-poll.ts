@@ -5,10 +5,14 @@ import type { Column, Cursor, Database, SqlRow } from "../database.ts";
 import { EXACT_HEADER, type ExactValue, exactHeader } from "../exact-values.ts";
 import { epochUsOf } from "../time-zone.ts";
 import { type ColumnReader, columnReader, readerForValues } from "./column-reader.ts";
+import { PollLimit } from "./poll-limit.ts";
 import { PollQuery } from "./poll-query.ts";
 import { type RowPosition, checksumOf, isSamePosition, offsetOf, positionOf } from "./row-position.ts";
 import type { PolledTable } from "./select-tables.ts";
 import type { SourceConfig } from "./source-settings.ts";
+
+/** Rows with one position are returned together, so that no offset falls among them, up to this many batches. */
+const TIED_BATCHES_MAX = 100;
 
 /** What outlasts a poll and a connection. */
 export interface TableState {
@@ -17,6 +21,9 @@ export interface TableState {
   offset: Position;
   /** `timestamp.initial`, once it is resolved. */
   initialUs?: bigint;
+  limit?: PollLimit;
+  /** Why rows wait or may be missed, as of the last poll. */
+  problem?: string | null;
   /** The readers of untyped columns, by name. */
   readonly inferred: Map<string, ColumnReader>;
   hasWarnedOfTruncation: boolean;
@@ -32,19 +39,24 @@ export interface PollContext {
 export async function* pollTable(state: TableState, context: PollContext): AsyncGenerator<SourceRecord[], void> {
   const { database, config } = context;
   const described = await describe(state.table, context);
+  state.problem = null;
   if (described === null) return;
   const { from, columns, tableId } = described;
   const query = new PollQuery(database, config, state.table, from, columns);
   if (query.positionColumns > 0) await checkIdentity(state, query, tableId, context);
   const nowUs = await currentTimeUs(database);
-  const { sql, values } = query.after(startOf(state, query, nowUs, config), nowUs);
+  const start = startOf(state, query, nowUs, config);
+  let end = config.mode === "incrementing" ? null : nowUs;
+  if (database.dialect === "postgresql" && query.positionColumns > 0) {
+    if (!state.limit?.isFor(database, tableId)) state.limit = new PollLimit(database, config, tableId);
+    ({ end, problem: state.problem } = await state.limit.next(query, start, nowUs));
+    if (end === null) return;
+  }
+  const { sql, values } = query.after(start, end);
   const cursor = await database.openCursor(sql, values);
-  const count = config["batch.max.rows"];
-  for (let rows = await cursor.fetch(count); rows.length > 0;) {
-    // The next row shows whether the last one of this batch completes its position.
-    const next = rows.length < count ? [] : await cursor.fetch(count);
+  for await (const { rows, next } of batchesOf(cursor, query, config["batch.max.rows"])) {
     const contentOf = rowReader(cursor, rows, query.positionColumns, columns, state, context);
-    const positions = [...rows, ...next.slice(0, 1)].map((row) => query.positionOf(row));
+    const positions = [...rows, ...(next === undefined ? [] : [next])].map((row) => query.positionOf(row));
     let { offset } = state;
     const records = rows.map((row, index): SourceRecord => {
       const [position, following] = [positions[index]!, positions[index + 1]];
@@ -55,14 +67,39 @@ export async function* pollTable(state: TableState, context: PollContext): Async
     });
     state.offset = offset;
     // The consumer may pause here for a long time, so the last batch leaves no transaction open.
-    if (next.length === 0) {
+    if (next === undefined) {
       await cursor.close();
       return yield records;
     }
     yield records;
-    rows = next;
   }
   await cursor.close();
+}
+
+/** `next`, the first row of the next batch, shows whether the last one of this batch completes its position. */
+async function* batchesOf(
+  cursor: Cursor,
+  query: PollQuery,
+  count: number,
+): AsyncGenerator<{ readonly rows: readonly SqlRow[]; readonly next: SqlRow | undefined }, void> {
+  let isDrained = false;
+  const fetch = async () => {
+    const fetched = isDrained ? [] : await cursor.fetch(count);
+    isDrained = fetched.length < count;
+    return fetched;
+  };
+  for (let rows = await fetch(); rows.length > 0;) {
+    let next = await fetch();
+    const last = query.positionOf(rows.at(-1)!);
+    while (query.positionColumns > 0 && next.length > 0 && rows.length < count * TIED_BATCHES_MAX) {
+      const other = next.findIndex((row) => !isSamePosition(last, query.positionOf(row)));
+      rows = rows.concat(other === -1 ? next : next.slice(0, other));
+      next = other === -1 ? await fetch() : next.slice(other);
+      if (other !== -1) break;
+    }
+    yield { rows, next: next[0] };
+    rows = next;
+  }
 }
 
 interface Described {
