@@ -87,7 +87,7 @@ export const COMMON = {
 export const SOURCE = {
   "exactly.once.support": {
     type: "string",
-    doc: "With required, the connector is rejected unless the worker has exactly.once.source.support=enabled.",
+    doc: "With required, the connector is rejected if it would write without transactions.",
     default: "requested",
     oneOf: ["requested", "required"],
     importance: "low",

@@ -27,7 +27,7 @@ import {
 import type { TaskHost } from "./task-host.ts";
 import { startTask, traceOf } from "./task-run.ts";
 import { NO_SLOTS, type UnitRun, Units } from "./units.ts";
-import { readWorkerSettings, type WorkerConfig } from "./worker-settings.ts";
+import { readWorkerSettings, usesTransactions, type WorkerConfig } from "./worker-settings.ts";
 import { WorkerSlots } from "./worker-slots.ts";
 import { openWorkerState, type WorkerState } from "./worker-state.ts";
 
@@ -142,13 +142,10 @@ export class ConnectWorker {
         this.state.offsets.of(connector).flatMap(({ offset }) => (offset === null ? [] : [offset])),
       storeOffsets: (connector, all) => this.state.writeOffsets(connector, all),
       untilOffsetsRead: () => this.state.untilOffsetsRead(),
-      transactions:
-        config["exactly.once.source.support"] === "enabled"
-          ? {
-              prefix: `connect-${config["group.id"]}`,
-              offsetRecords: (connector, all) => this.state.offsetRecords(connector, all),
-            }
-          : null,
+      transactions: {
+        prefix: `connect-${config["group.id"]}`,
+        offsetRecords: (connector, all) => this.state.offsetRecords(connector, all),
+      },
       topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
       deadLetter: ({ failure, ...letter }) => {
@@ -217,6 +214,11 @@ export class ConnectWorker {
     await Promise.all([this.#leaving, this.#slots?.close()]);
     this.#closing.abort();
     await this.inspector.close();
+  }
+
+  /** Resolves when the tasks that the config topic no longer wants on this worker have stopped. */
+  untilFollowed(): Promise<void> {
+    return this.#follow();
   }
 
   async #follow(): Promise<void> {
@@ -308,7 +310,8 @@ export class ConnectWorker {
     const { version } = plugin;
     const ref = { name: plugin.name, module: plugin.module };
     const spec = { connector, task, type, plugin: ref, version, settings, own, framework } as const;
-    return startTask(this.#host, spec, target, onStatus);
+    const host = usesTransactions(this.config, row.defaults) ? this.#host : { ...this.#host, transactions: null };
+    return startTask(host, spec, target, onStatus);
   }
 
   #resolved(connector: string, given: Settings): Settings {

@@ -22,6 +22,8 @@ const WAITING_MAX = 1_000;
 /** The minimum interval between writes, because small batches are expensive for every replica. */
 const LINGER_MS = 50;
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+const WITHOUT_TRANSACTIONS =
+  "Sources use transactions; if this cluster or user cannot, set exactly.once.source.support=disabled on the worker";
 
 /** Resolves when the task has stopped and its records are written. */
 export async function runSource(runtime: TaskRuntime): Promise<void> {
@@ -115,8 +117,9 @@ class SourceLoop {
     } catch (error) {
       const why = `${spec.connector}-${spec.task} could not read its latest offsets yet: ${(error as Error).message}`;
       if (host.transactions === null) host.log("warn", `${why}; some records may be delivered again`);
-      else if (error instanceof KafkaError && !isRetriable(error)) throw error;
-      else throw new TaskRestart(why, RETRY_MS);
+      else if (error instanceof KafkaError && !isRetriable(error))
+        throw new Error(`${error.message}. ${WITHOUT_TRANSACTIONS}`, { cause: error });
+      else throw new TaskRestart(`${why}. ${WITHOUT_TRANSACTIONS}`, RETRY_MS);
     }
   }
 

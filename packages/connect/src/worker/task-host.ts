@@ -23,7 +23,7 @@ export interface TaskHost {
   ) => Promise<void>;
   /** Resolves when `offsets` reflects all earlier writes by any worker. Rejects if that cannot be confirmed. */
   readonly untilOffsetsRead: () => Promise<void>;
-  /** Null unless `exactly.once.source.support` is enabled. */
+  /** Null for a source that writes without transactions (CN37). */
   readonly transactions: TransactionHost | null;
   /** Creates the topic if it is missing. */
   readonly topicOf: (spec: TopicSpec) => Promise<TopicInfo>;

@@ -55,8 +55,8 @@ export const WORKER = {
   },
   "exactly.once.source.support": {
     type: "string",
-    doc: "With enabled, sources write each poll and its offsets in one transaction.",
-    default: "disabled",
+    doc: "Whether sources write records and offsets in one transaction. Unset: all but those with vitrine.defaults=0.6.",
+    default: null,
     oneOf: ["disabled", "preparing", "enabled"],
   },
   "config.providers": {
@@ -74,6 +74,11 @@ export const WORKER = {
 } as const satisfies SettingDefs;
 
 export type WorkerConfig = ConfigOf<typeof WORKER>;
+
+/** Transactions need further permissions, which the worker of a stored connector may lack (CN37). */
+export function usesTransactions({ "exactly.once.source.support": support }: WorkerConfig, defaults: string): boolean {
+  return support === null ? defaults !== "0.6" : support === "enabled";
+}
 
 /** The default converters: string keys and schemaless JSON values. */
 const CONVERTERS: ReadonlyMap<string, string> = new Map([
