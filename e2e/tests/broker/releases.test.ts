@@ -28,6 +28,7 @@ test("an older Connect worker is reported, and holds back a new connector settin
   await worker.request(ApiKey.DescribeCluster, 0, newDescribeClusterRequest());
 
   expect(await validate()).toContain("format=typed-csv cannot be used yet: a connect process runs 0.3.0");
+  expect(await validate()).toContain("the current defaults cannot be used yet: a connect process runs 0.3.0");
   const { stdout } = await run(["status", "--data-dir", cluster.dataDir]);
   expect(stdout.replaceAll(/\s+/g, " ")).toContain(
     `Release mixed (vitrine.version 1) 0.3.0: connect 127.0.0.1 ${VERSION}: broker 1, connect 127.0.0.1, ` +

@@ -71,12 +71,9 @@ test("statuses and bodies are those of Kafka Connect", async () => {
     body: [{ id: { connector: "in", task: 0 } }],
   });
   expect(await connect.request("PATCH", "/connectors/in/config", { "task.max": 2 })).toMatchObject({
-    status: 200,
-    body: { name: "in", warnings: [expect.stringMatching(/^task\.max has no effect.*did you mean tasks\.max\?$/)] },
+    status: 400,
+    body: { message: expect.stringMatching(/task\.max is an unknown setting; did you mean tasks\.max\?$/) },
   });
-  expect((await connect.request("PATCH", "/connectors/in/config", { "task.max": null })).body).not.toHaveProperty(
-    "warnings",
-  );
   const statuses = [
     ["POST", "/connectors", { name: "in", config }, 409],
     ["POST", "/connectors", { name: "bad", config: { "connector.class": "Nothing" } }, 400],
@@ -111,11 +108,14 @@ test("statuses and bodies are those of Kafka Connect", async () => {
   expect((await connect.request("GET", "/connectors")).body).toEqual([]);
 });
 
-test("no configuration in the manual has an ignored setting", async () => {
+test("no configuration in the manual has an unknown setting", async () => {
   for (const configuration of documentedConfigurations()) {
     const path = `/connector-plugins/${configuration["connector.class"]}/config/validate`;
     const { status, body } = await connect.request("PUT", path, { name: "documented", ...configuration });
-    expect([status, JSON.stringify(body)]).toEqual([200, expect.not.stringContaining("has no effect")]);
+    expect([status, JSON.stringify(body)]).toEqual([
+      200,
+      expect.not.stringMatching(/unknown setting|is not used|needs \w+\.converter/),
+    ]);
   }
 });
 

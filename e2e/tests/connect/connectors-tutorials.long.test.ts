@@ -35,7 +35,6 @@ const JSON_VALUES = {
   "value.converter.schemas.enable": "false",
 };
 
-/** Tutorials have license and tuning settings, so warnings are allowed. */
 async function create(name: string, config: Record<string, string>): Promise<void> {
   const reply = await connect.request("POST", "/connectors", { name, config: { "tasks.max": "1", ...config } });
   expect(reply.status, JSON.stringify(reply.body)).toBe(201);

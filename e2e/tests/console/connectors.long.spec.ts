@@ -68,14 +68,14 @@ test("a connector is created in the form and paused with a preview, and its dead
 
 test("a connector is created from pasted JSON, with settings that it does not define", async ({ ui }) => {
   const { page, cluster } = ui;
-  const config = { "connector.class": "FileStreamSink", topics: "lines", file: join(files, "pasted.txt"), note: "" };
+  const config = { "connector.class": "FileStreamSink", topics: "lines", file: join(files, "pasted.txt") };
   await ui.open("/connectors");
   await page.getByTestId("create-connector").click();
   await page.getByTestId("connector-paste").click();
   await page.getByTestId("connector-json").fill(JSON.stringify({ name: "pasted", config: { ...config, extra: 1 } }));
   await page.getByTestId("connector-json-apply").click();
   await expect(page.getByTestId("connector-setting-topics")).toHaveValue("lines", SOON);
-  await expect(page.getByTestId("connector-form")).toContainText("extra has no effect");
+  await expect(page.getByTestId("connector-form")).toContainText("extra is an unknown setting");
   await page.getByRole("button", { name: "Remove extra" }).click();
   await page.getByTestId("connector-new-name").fill("value.converter.schemas.enable");
   await page.getByTestId("connector-new-value").fill("false");

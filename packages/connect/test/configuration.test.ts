@@ -1,6 +1,7 @@
 /** How a worker validates and changes connector configurations. */
+import { Admin } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { create, startWorker, type TestWorker } from "./harness.ts";
+import { create, startWorker, type TestWorker, valuesOf } from "./harness.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";
 
 let cluster: OneBroker;
@@ -90,45 +91,61 @@ test("CN27 an invalid configuration is rejected with all its errors, and creates
   expect(one.connectors.names).not.toContain("wrong");
 });
 
-test("CN28 unused settings produce warnings, not errors", async () => {
-  const config = new Map([
-    ["connector.class", "Appending"],
-    ["file", "/tmp/out"],
-    ["topics", "orders"],
-    ["task.max", "2"],
-    ["value.converter", "Json"],
-    ["value.converter.schema.enable", "false"],
-    ["key.converter.schemas.enable", "false"],
-    ["transforms", "hide"],
-    ["transforms.hide.type", "MaskField$Value"],
-    ["transforms.hide.fields", "phone"],
-    ["transforms.hide.feilds", "name"],
-    ["transforms.hide.predicate", "old"],
-    ["transforms.keep.type", "Filter"],
-    ["predicates", "old"],
-    ["predicates.old.type", "RecordIsTombstone"],
-  ]);
-  const options = { mustBeNew: true, initialState: "STOPPED" } as const;
-  expect(await one.connectors.configure("misspelt", config, options)).toMatchObject({
-    ok: true,
-    value: {
-      warnings: [
-        "task.max has no effect: unknown setting; did you mean tasks.max?",
-        "value.converter.schema.enable has no effect: unknown setting; did you mean value.converter.schemas.enable?",
-        "key.converter.schemas.enable has no effect without key.converter: the worker's default converter uses the worker's settings",
-        "transforms.hide.feilds has no effect: unknown setting",
-        "transforms.keep.type has no effect: unknown setting",
-      ],
-    },
-  });
-  await one.connectors.remove("misspelt");
-  const validated = await one.connectors.validate("Appending", config);
-  const row = validated.ok ? validated.value.settings.find(({ definition }) => definition.name === "task.max") : null;
-  expect(row).toMatchObject({ value: "2", errors: [], definition: { doc: expect.stringContaining("tasks.max?") } });
-  config.delete("file");
-  config.set("flie", "/tmp/out");
-  expect(await one.connectors.configure("misspelt", config, options)).toMatchObject({
+const SINK = { "connector.class": "Appending", file: "/tmp/out", topics: "orders" };
+const HIDE = { transforms: "hide", "transforms.hide.type": "MaskField$Value", "transforms.hide.fields": "phone" };
+const STOPPED = { mustBeNew: true, initialState: "STOPPED" } as const;
+
+test.each<[Record<string, string>, string]>([
+  [{ "task.max": "2" }, "task.max is an unknown setting; did you mean tasks.max?"],
+  [{ "max.queue.size": "2" }, "max.queue.size is an unknown setting; correct or remove it"],
+  [{ "consumer.override.isolation.levle": "read_uncommitted" }, "did you mean consumer.override.isolation.level?"],
+  [{ "value.converter": "Json", "value.converter.schema.enable": "false" }, "mean value.converter.schemas.enable?"],
+  [{ "value.converter.schemas.enable": "true" }, "value.converter.schemas.enable needs value.converter"],
+  [{ "value.converter.schema.registry.url": "http://127.0.0.1:1" }, "needs value.converter"],
+  [{ ...HIDE, "transforms.hide.feilds": "name" }, "transforms.hide.feilds is an unknown setting"],
+  [{ ...HIDE, transforms: "" }, "transforms.hide.type is not used; add hide to transforms"],
+  [{ ...HIDE, predicates: "old", "predicates.old.type": "RecordIsTombstone" }, "predicates.old.type is not used"],
+])("CN28 a setting that nothing reads is rejected: %j", async (settings, message) => {
+  const config = new Map(Object.entries({ ...SINK, ...settings }));
+  expect(await one.connectors.configure("misspelt", config, STOPPED)).toMatchObject({
     kind: "invalid",
-    message: expect.stringMatching(/file is required.*flie has no effect.*did you mean file\?/),
+    message: expect.stringContaining(message),
   });
+});
+
+test("CN28 tuning settings, and converter settings that change nothing, are accepted", async () => {
+  const settings = {
+    "consumer.override.fetch.max.bytes": "1000",
+    "consumer.override.exclude.internal.topics": "true",
+    "errors.log.include.messages": "true",
+    "confluent.license": "",
+    "key.converter": "String",
+    "key.converter.schemas.enable": "false",
+    "value.converter.schemas.enable": "FALSE",
+  };
+  await create(one, "tuned", { ...SINK, ...settings }, "STOPPED");
+  expect(one.connectors.names).toContain("tuned");
+});
+
+test("CN18 CN28 a stored connector keeps its defaults through changes, and runs with an unknown setting", async () => {
+  const properties = { name: "stored", "connector.class": "Counting", topic: "stored", upTo: "1", note: "by hand" };
+  await one.worker.state.writeConnectors([{ key: "connector-stored", value: { properties } }]);
+  expect(await valuesOf(cluster.engine, "stored", 1)).toEqual([{ number: 1 }]);
+  const defaultsAfter = async (setting: string, value: string | null) => {
+    expect(await one.connectors.patch("stored", new Map([[setting, value]]))).toMatchObject({ ok: true });
+    return one.worker.state.connectors.row("stored")?.defaults;
+  };
+  expect(await defaultsAfter("note", null)).toBe("0.6");
+  expect(await defaultsAfter("vitrine.defaults", "0.7")).toBe("0.7");
+  expect(await defaultsAfter("vitrine.defaults", null)).toBe("0.7");
+});
+
+test("CN18 CN37 only a source with the current defaults writes in transactions", async () => {
+  for (const defaults of ["0.6", "0.7"]) {
+    const name = `defaults-${defaults}`;
+    await create(one, name, { "connector.class": "Counting", topic: name, upTo: "1", "vitrine.defaults": defaults });
+    await valuesOf(cluster.engine, name, 1);
+  }
+  const listed = JSON.stringify(await new Admin(cluster.engine).listTransactions());
+  expect(listed.match(/defaults-0\.\d/g)).toEqual(["defaults-0.7"]);
 });

@@ -279,10 +279,11 @@ test("CN37 with transactions nothing is written twice, whenever a task ends", as
     await exact.connectors.restart("exactly", { includeTasks: true, onlyFailed: false });
   }
   expect(await valuesOf(cluster.engine, "exactly", 3_000)).toEqual(numbers(1, 3_000));
-  expect(await one.connectors.validate("Counting", new Map(Object.entries(config)))).toMatchObject({
+  const earlier = new Map(Object.entries(config)).set("vitrine.defaults", "0.6");
+  expect(await one.connectors.validate("Counting", earlier)).toMatchObject({
     value: {
       settings: expect.arrayContaining([
-        expect.objectContaining({ errors: [expect.stringContaining("this worker does not use transactions")] }),
+        expect.objectContaining({ errors: [expect.stringContaining("this connector would not use transactions")] }),
       ]),
     },
   });

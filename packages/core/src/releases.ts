@@ -52,6 +52,7 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ["plan 4", { level: 1, role: "sql", after: "0.5.0" }],
   ["plan 5", { level: 1, role: "sql", after: "0.6.0" }],
   ["sql-field rebuild", { level: 1, role: "sql", after: "0.5.0" }],
+  ["connector vitrine.defaults=0.7", { level: 0, role: "connect", after: "0.6.0" }],
   ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
   ["connector FileStreamSource csv.types", { level: 1, role: "connect", after: "0.6.0" }],
   ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],

@@ -142,13 +142,12 @@ async function ensureUser(api: ClusterApi, { name, password, role }: DeclaredUse
 const connectorPath = (name: string) => `${CONNECT}/connectors/${pathSegment(name, "connector")}`;
 
 async function ensureConnector(api: ClusterApi, connector: DeclaredConnector, progress: Reporter): Promise<void> {
-  const { at, name, config } = connector;
+  const { name, config } = connector;
   const current = await api.find<Record<string, string>>(`${connectorPath(name)}/config`);
   if (current === null) {
     const json = { name, config: objectOf(config) };
-    const { warnings = [] } = await api.json<{ warnings?: string[] }>("POST", `${CONNECT}/connectors`, { json });
+    await api.json("POST", `${CONNECT}/connectors`, { json });
     progress.line(`Created connector ${name}`);
-    for (const warning of warnings) progress.warn(`${at}: ${warning}`);
     return;
   }
   const declared = objectOf<string>([["name", name], ...config]);

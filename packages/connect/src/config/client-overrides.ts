@@ -62,6 +62,11 @@ const RULES: readonly Rule[] = [
   },
 ];
 
+/** Whether `overrideErrors` judges this setting. */
+export function isCheckedOverride(setting: string): boolean {
+  return RULES.some(({ name }) => name.test(setting));
+}
+
 export function overrideErrors(settings: Settings, brokers: readonly BrokerAddress[]): SettingFault[] {
   return [...settings].flatMap(([setting, text]) => {
     const value = text.trim();

@@ -121,7 +121,11 @@ export function defaultsFor({ converter }: { readonly converter?: string }, ofWo
 
 /** The consumer group of a sink. */
 export function sinkGroup(connector: string, settings: Settings): string {
-  return settings.get("consumer.override.group.id")?.trim() || `connect-${connector}`;
+  return settings.get("consumer.override.group.id")?.trim() || defaultSinkGroup(connector);
+}
+
+export function defaultSinkGroup(connector: string): string {
+  return `connect-${connector}`;
 }
 
 /** A `negate` that would be ignored applies the transform to the wrong records. Running connectors continue. */

@@ -23,12 +23,11 @@ function isFirst({ importance }: SettingDescription): boolean {
   return importance === "high";
 }
 
-/** Adds rows for unused settings, and for invalid ones without a definition, such as a transform's. */
+/** Adds rows for invalid settings without a definition, such as unknown ones or a transform's. */
 export function validatedSettings(
   defined: readonly SettingDescription[],
   settings: Settings,
   errors: readonly SettingFault[],
-  unused: readonly SettingFault[],
 ): readonly ValidatedSetting[] {
   const bySetting = Map.groupBy(errors, ({ setting }) => setting);
   const rows = defined.map((definition): ValidatedSetting => {
@@ -40,11 +39,10 @@ export function validatedSettings(
       errors: [...new Set(found.map(({ message }) => message))],
     };
   });
-  const reasons = new Map(unused.map(({ setting, message }) => [setting, message]));
-  const others = Array.from(new Set([...bySetting.keys(), ...reasons.keys()]), (name): ValidatedSetting => ({
-    definition: { name, type: "string", doc: reasons.get(name) ?? "", required: false, defaultText: null },
+  const others = Array.from(bySetting, ([name, faults]): ValidatedSetting => ({
+    definition: { name, type: "string", doc: "", required: false, defaultText: null },
     value: settings.get(name) ?? null,
-    errors: (bySetting.get(name) ?? []).map(({ message }) => message),
+    errors: faults.map(({ message }) => message),
   }));
   return [...rows, ...others];
 }

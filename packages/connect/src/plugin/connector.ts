@@ -26,8 +26,6 @@ export type TaskConfig = Readonly<Record<string, string>>;
 export interface SettingFault {
   readonly setting: string;
   readonly message: string;
-  /** For a connector's `validate`: the configuration is accepted, and the message is returned in `warnings`. */
-  readonly isWarning?: boolean;
 }
 
 export interface PlanContext {

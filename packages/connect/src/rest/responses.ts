@@ -4,16 +4,11 @@ import type { UnitStatus } from "../cluster/status-table.ts";
 import type { ValidatedSetting } from "../config/validate-config.ts";
 import { HIDDEN } from "../secrets/find-secrets.ts";
 import type { SettingDescription } from "../thread/describe-plugin.ts";
-import type { Configured, ConnectorInfo, ConnectorStatus } from "../worker/connectors.ts";
+import type { ConnectorInfo, ConnectorStatus } from "../worker/connectors.ts";
 import type { KnownPlugin } from "../worker/plugin-catalog.ts";
 
 export function infoBody({ name, config, type, tasks }: ConnectorInfo) {
   return { name, config: objectOf(config), tasks: tasks.map((_config, task) => ({ connector: name, task })), type };
-}
-
-/** Kafka's response, plus `warnings` if there are any. */
-export function configuredBody({ info, warnings }: Configured) {
-  return { ...infoBody(info), ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
 export function statusBody({ name, type, connector, tasks }: ConnectorStatus) {

@@ -9,7 +9,6 @@ import { beginConfigChange, recordOperation } from "./audit.ts";
 import type { LogLevels } from "./log-levels.ts";
 import { readConfig, readCreation, readFlag, readLogLevel, readOffsets, readPatch, readTaskId } from "./requests.ts";
 import {
-  configuredBody,
   definitionBody,
   infoBody,
   pluginBody,
@@ -80,12 +79,12 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
     const result = unwrap(await connectors.configure(name, config, { mustBeNew: true, initialState }));
     record();
     setCreated(reply, name);
-    return configuredBody(result);
+    return infoBody(result.info);
   });
   app.get<Path<"name">>("/connectors/:name", ({ params }) => infoBody(unwrap(connectors.info(params.name))));
-  app.delete<Path<"name">>("/connectors/:name", async (request, reply) => {
+  app.delete<Path<"name">>("/connectors/:name", { config: { queryNames: ["force"] } }, async (request, reply) => {
     const record = beginConfigChange(request, worker, request.params.name);
-    unwrap(await connectors.remove(request.params.name));
+    unwrap(await connectors.remove(request.params.name, { force: readFlag(request.query, "force") }));
     record();
     return reply.code(204).send();
   });
@@ -99,13 +98,13 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
     const result = unwrap(await connectors.configure(name, config, { mustBeNew: false, initialState: null }));
     record();
     if (result.created) setCreated(reply, name);
-    return configuredBody(result);
+    return infoBody(result.info);
   });
   app.patch<Path<"name">>("/connectors/:name/config", readingBody(), async (request) => {
     const record = beginConfigChange(request, worker, request.params.name);
     const result = unwrap(await connectors.patch(request.params.name, readPatch(request.body)));
     record();
-    return configuredBody(result);
+    return infoBody(result.info);
   });
   app.get<Path<"name">>("/connectors/:name/status", ({ params }) => statusBody(unwrap(connectors.status(params.name))));
 }

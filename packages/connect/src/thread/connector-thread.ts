@@ -1,7 +1,7 @@
 /** The thread that runs connector code: either one task, or validation and planning requests. */
 import { parentPort } from "node:worker_threads";
 import { objectOf } from "@vitrine/core";
-import { parseSettings } from "../config/parse-settings.ts";
+import { parseSettings, taskSettings } from "../config/parse-settings.ts";
 import type { TaskConfig } from "../plugin/connector.ts";
 import { type Calls, CallPort } from "./call-port.ts";
 import { describePlugin } from "./describe-plugin.ts";
@@ -29,6 +29,14 @@ const calls: ThreadCalls = {
   },
   validatePipeline: checkPipeline,
   plan: (connector, use, maxTasks) => plan(connector, use, maxTasks),
+  async cleanUp(name, { plugin, settings }) {
+    const connector = await findPlugin(plugin, "source", "sink");
+    const offsets = await connector.cleanUp?.(taskSettings(connector.config, settings), {
+      connector: name,
+      offsets: (partitions) => worker.call("offsets", [name, partitions]),
+    });
+    return (offsets ?? []).map(({ sourcePartition, sourceOffset }) => [sourcePartition, sourceOffset]);
+  },
   async startSource(start) {
     source = await SourceSide.start(taskThread(start), start);
     return source.needsLocations;

@@ -25,6 +25,8 @@ export interface PluginDescription {
   readonly settings: readonly SettingDescription[];
   /** A connector's default converter. */
   readonly converter?: string;
+  /** Whether a connector implements `cleanUp`. */
+  readonly cleansUp?: boolean;
 }
 
 export function describePlugin(plugin: Plugin): PluginDescription {
@@ -38,6 +40,7 @@ export function describePlugin(plugin: Plugin): PluginDescription {
     doc,
     settings,
     ...("converter" in plugin ? { converter: plugin.converter } : {}),
+    ...("cleanUp" in plugin ? { cleansUp: true } : {}),
   };
 }
 

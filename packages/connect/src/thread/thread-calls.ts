@@ -93,6 +93,8 @@ export type ThreadCalls = {
   validate(use: PluginUse): Promise<readonly SettingFault[]>;
   validatePipeline(pipeline: PipelineConfig): Promise<PipelineCheck>;
   plan(connector: string, use: PluginUse, maxTasks: number): Promise<PlannedTasks>;
+  /** Returns the offsets to store for the connector's successor. */
+  cleanUp(connector: string, use: PluginUse): Promise<SourceBatch["offsets"]>;
   /** Returns whether the task implements `written`. */
   startSource(start: TaskStart): Promise<boolean>;
   /** Returns null if the poll was empty or interrupted. */

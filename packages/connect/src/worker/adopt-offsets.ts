@@ -3,13 +3,14 @@ import type { TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { Admin, byTopic, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
+import { defaultSinkGroup } from "../config/task-config.ts";
 
 export async function adoptOffsets(
   { engine, connector, groupId }: { readonly engine: Engine; readonly connector: string; readonly groupId: string },
   consumer: Consumer,
   partitions: readonly TopicPartition[],
 ): Promise<void> {
-  const earlierGroup = `connect-${connector}`;
+  const earlierGroup = defaultSinkGroup(connector);
   if (groupId === earlierGroup) return;
   // Commits of this release have metadata, so changing the group today starts afresh, as in Kafka.
   const earlier = (await new Admin(engine).fetchOffsets(earlierGroup, byTopic(partitions))).filter(

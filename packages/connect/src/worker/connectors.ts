@@ -10,7 +10,6 @@ import {
   patchOf,
   type CommandFailure,
   commandFailure,
-  remove,
   restartConnector,
   type RestartRequest,
   restartTask,
@@ -18,19 +17,29 @@ import {
 } from "../cluster/commands.ts";
 import { type ConnectorRow, defaultsOf, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { Unit, UnitStatus } from "../cluster/status-table.ts";
-import { overrideErrors } from "../config/client-overrides.ts";
+import { isCheckedOverride, overrideErrors } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { defaultsFor, deadLetterLoopErrors, negateErrors, readFramework } from "../config/task-config.ts";
+import {
+  deadLetterLoopErrors,
+  defaultsFor,
+  defaultSinkGroup,
+  negateErrors,
+  readFramework,
+  sinkGroup,
+} from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
-import { unusedSettings } from "../config/unused-settings.ts";
+import { unknownSettings } from "../config/unknown-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import { DEFAULTS } from "../plugin/setting.ts";
 import { redactStatus } from "../secrets/redact-status.ts";
 import { definedNames, listedSettings, type SettingDescription } from "../thread/describe-plugin.ts";
 import type { PipelineCheck } from "../thread/thread-calls.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
+import { deleteConnector } from "./delete-connector.ts";
 import type { KnownPlugin } from "./plugin-catalog.ts";
+import { restoreSinkGroup } from "./sink-group.ts";
 import { standbyReason, takeOver } from "./takeover.ts";
+import { usesTransactions } from "./worker-settings.ts";
 
 export type CommandResult<Value> = { readonly ok: true; readonly value: Value } | CommandFailure;
 
@@ -55,19 +64,21 @@ const UNASSIGNED: UnitStatus = { state: "UNASSIGNED", workerId: "", trace: null,
 export interface Validation {
   readonly plugin: KnownPlugin;
   readonly settings: readonly ValidatedSetting[];
-  /** The connector's own warnings, and those about unused settings (CN28). */
-  readonly warnings: readonly string[];
+}
+
+interface ConfigureOptions {
+  readonly mustBeNew: boolean;
+  readonly initialState: TargetState | null;
 }
 
 export interface Configured {
   readonly created: boolean;
   readonly info: ConnectorInfo;
-  readonly warnings: readonly string[];
 }
 
 export class Connectors {
   readonly #worker: ConnectWorker;
-  readonly #patches = new Map<string, Promise<unknown>>();
+  readonly #changes = new Map<string, Promise<unknown>>();
 
   constructor(worker: ConnectWorker) {
     this.#worker = worker;
@@ -93,67 +104,66 @@ export class Connectors {
   }
 
   /** Validates first: a connector that cannot run is not created. */
-  async configure(
-    name: string,
-    given: Settings,
-    { mustBeNew, initialState }: { readonly mustBeNew: boolean; readonly initialState: TargetState | null },
-  ): Promise<CommandResult<Configured>> {
+  configure(name: string, given: Settings, options: ConfigureOptions): Promise<CommandResult<Configured>> {
+    return this.#inTurn(name, () => this.#configure(name, given, options));
+  }
+
+  async #configure(name: string, given: Settings, options: ConfigureOptions): Promise<CommandResult<Configured>> {
     const { connectors, apacheWorkers } = this.#worker.state;
     // They would run it, or fail it.
     if (apacheWorkers.arePresent) return commandFailure("conflict", standbyReason(this.#worker.config));
-    const decision = configure(connectors, { name, config: given, mustBeNew, initialState });
+    const decision = configure(connectors, { name, config: given, ...options });
     if (!decision.ok) return decision;
     const { settings: config, errors: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
     if (masked.length > 0) return commandFailure("invalid", masked.map(({ message }) => message).join("; "));
     const validated = await this.validate(config.get("connector.class") ?? "", new Map(config).set("name", name));
     if (!validated.ok) return commandFailure("invalid", validated.message);
-    const { settings, warnings } = validated.value;
+    const { plugin, settings } = validated.value;
     const messages = settings.flatMap(({ errors }) => errors);
-    // Warnings are included because a missing setting may just be misspelt.
     if (messages.length > 0)
-      return commandFailure(
-        "invalid",
-        `the configuration of ${name} is invalid: ${[...messages, ...warnings].join("; ")}`,
+      return commandFailure("invalid", `the configuration of ${name} is invalid: ${messages.join("; ")}`);
+    if (connectors.row(name) === undefined)
+      await restoreSinkGroup(
+        this.#worker,
+        name,
+        plugin.type === "sink" && sinkGroup(name, config) === defaultSinkGroup(name),
       );
     const created = connectors.row(name) === undefined;
-    // Another request may have created the connector during validation.
-    const again = configure(connectors, { name, config, mustBeNew, initialState });
+    // Another worker may have created the connector meanwhile.
+    const again = configure(connectors, { name, config, ...options });
     if (!again.ok) return again;
     await this.#worker.state.writeConnectors(again.records);
-    for (const warning of warnings) this.#worker.log("warn", `${name}: ${warning}`);
     const info = this.info(name);
-    return info.ok ? { ok: true, value: { created, info: info.value, warnings } } : info;
+    return info.ok ? { ok: true, value: { created, info: info.value } } : info;
   }
 
-  /** Patches of one connector are serialized, so that none is lost. */
-  async patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
-    const before = this.#patches.get(name);
-    const done = (async () => {
-      await before?.catch(() => undefined);
-      return this.#patch(name, patch);
-    })();
-    this.#patches.set(name, done);
+  patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
+    return this.#inTurn(name, async () => {
+      const row = this.#worker.state.connectors.row(name);
+      if (row === undefined) return unknownConnector(name);
+      // Patching the masked values subjects the stored secrets to CN61.
+      const patched = patchOf(this.#worker.secrets.mask(row.config), patch);
+      return this.#configure(name, patched, { mustBeNew: false, initialState: null });
+    });
+  }
+
+  remove(name: string, { force } = { force: false }): Promise<CommandResult<null>> {
+    return this.#inTurn(name, async () => this.#execute(await deleteConnector(this.#worker, name, force)));
+  }
+
+  /** Serializes the changes of one connector, so that no patch is lost and none interrupts a deletion. */
+  async #inTurn<Result>(name: string, change: () => Promise<Result>): Promise<Result> {
+    const done = (this.#changes.get(name) ?? Promise.resolve()).then(change, change);
+    this.#changes.set(name, done);
     try {
       return await done;
     } finally {
-      if (this.#patches.get(name) === done) this.#patches.delete(name);
+      if (this.#changes.get(name) === done) this.#changes.delete(name);
     }
   }
 
-  async #patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
-    const row = this.#worker.state.connectors.row(name);
-    if (row === undefined) return unknownConnector(name);
-    // Patching the masked values subjects the stored secrets to CN61.
-    const patched = patchOf(this.#worker.secrets.mask(row.config), patch);
-    return this.configure(name, patched, { mustBeNew: false, initialState: null });
-  }
-
-  remove(name: string): Promise<CommandResult<null>> {
-    return this.#execute(remove(this.#worker.state.connectors, name));
-  }
-
   setTarget(name: string, target: TargetState): Promise<CommandResult<null>> {
-    return this.#execute(setTarget(this.#worker.state.connectors, name, target));
+    return this.#inTurn(name, () => this.#execute(setTarget(this.#worker.state.connectors, name, target)));
   }
 
   restart(name: string, request: RestartRequest): Promise<CommandResult<null>> {
@@ -212,7 +222,8 @@ export class Connectors {
     const type = plugin.type === "sink" ? "sink" : "source";
     const stored = state.connectors.row(sent.get("name") ?? "");
     const { settings: given, errors: masked } = secrets.restore(sent, stored?.config);
-    const withDefaults = new Map(given).set(DEFAULTS, defaultsOf(given, stored));
+    const defaults = defaultsOf(given, stored);
+    const withDefaults = new Map(given).set(DEFAULTS, defaults);
     const { settings, errors: unread } = resolveSettings(withDefaults, config["config.providers"]);
     let missing = [...masked, ...unread];
     const framework = readFramework(
@@ -229,12 +240,12 @@ export class Connectors {
       ...negateErrors(framework, settings),
       ...unsupported,
     ];
-    if (settings.get("exactly.once.support") === "required" && config["exactly.once.source.support"] !== "enabled")
+    if (settings.get("exactly.once.support") === "required" && !usesTransactions(config, defaults))
       missing = [
         ...missing,
         {
           setting: "exactly.once.support",
-          message: "this worker does not use transactions; set exactly.once.source.support=enabled on the worker",
+          message: "this connector would not use transactions; set exactly.once.source.support=enabled on the worker",
         },
       ];
     // Any worker may get the connector's tasks, and an older one would fail them.
@@ -246,6 +257,9 @@ export class Connectors {
       if (obstacle !== null)
         missing.push({ setting, message: `${plugin.name}${part} cannot be used yet: ${obstacle}` });
     }
+    const earlierWorker = defaults === "0.7" ? await upgradeObstacle(engine, `connector ${DEFAULTS}=0.7`) : null;
+    if (earlierWorker !== null)
+      missing.push({ setting: DEFAULTS, message: `the current defaults cannot be used yet: ${earlierWorker}` });
     let own: readonly SettingFault[];
     let ofPipeline: PipelineCheck | null = null;
     try {
@@ -267,27 +281,23 @@ export class Connectors {
     const known = [
       ...definedNames(defined, given),
       ...framework.topicCreation.uses,
-      ...unsupported.map(({ setting }) => setting),
+      ...given.keys().filter(isCheckedOverride),
     ];
-    const unused = unusedSettings(given, known, ofPipeline?.uses ?? null);
+    const unknown = unknownSettings(given, {
+      plugin: plugin.name,
+      defined: known,
+      ofPipeline: ofPipeline?.errors.length === 0 ? ofPipeline.uses : null,
+      defaultConverters: defaultsFor(plugin, converters),
+    });
     // The path may name the class that the body omits.
     const named = new Map([["connector.class", plugin.name], ...given]);
     const redact = secrets.redactorOf(named, settings);
-    const ownErrors = own.filter(({ isWarning }) => !isWarning);
-    const ownWarnings = own.filter(({ isWarning }) => isWarning).map(({ message }) => redact(message));
-    const errors = [...missing, ...frameworkErrors, ...ownErrors].map(({ setting, message }) => ({
+    const errors = [...missing, ...frameworkErrors, ...own, ...unknown].map(({ setting, message }) => ({
       setting,
       message: redact(message),
     }));
     const shown = new Map([...secrets.mask(named)].filter(([name]) => given.has(name)));
-    return {
-      ok: true,
-      value: {
-        plugin,
-        settings: validatedSettings(listedSettings(defined), shown, errors, unused),
-        warnings: [...unused.map(({ message }) => message), ...(errors.length === 0 ? ownWarnings : [])],
-      },
-    };
+    return { ok: true, value: { plugin, settings: validatedSettings(listedSettings(defined), shown, errors) } };
   }
 
   async #execute(decision: Decision): Promise<CommandResult<null>> {

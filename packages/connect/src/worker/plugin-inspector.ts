@@ -23,7 +23,7 @@ export class PluginInspector {
   }
 
   /** Rejects with the plugin's error, or on a timeout. */
-  async call<Name extends "describe" | "validate" | "validatePipeline" | "plan">(
+  async call<Name extends "describe" | "validate" | "validatePipeline" | "plan" | "cleanUp">(
     name: Name,
     args: Parameters<ThreadCalls[Name]>,
   ): Promise<Awaited<ReturnType<ThreadCalls[Name]>>> {

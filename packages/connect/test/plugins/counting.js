@@ -11,6 +11,7 @@ const counting = {
     upTo: { type: "int", doc: "the last number", default: 1_000_000 },
     failAt: { type: "int", doc: "number at which it breaks", default: 0 },
     away: { type: "string", doc: "where this file is, there are no more numbers for now", default: null },
+    log: { type: "string", doc: "file in which it notes that it has cleaned up", default: null },
     parts: { type: "string", doc: "file with a task in each line", default: null },
   },
   plan({ parts }, maxTasks, { planAgainAfter }) {
@@ -20,6 +21,13 @@ const counting = {
       .trim()
       .split("\n")
       .map((part) => ({ part }));
+  },
+  async cleanUp({ log, away }, { offsets }) {
+    if (log === null) return [];
+    if (away !== null && existsSync(away)) throw new Error("the numbers are away");
+    const [{ last }] = await offsets([{ part: "0" }]);
+    appendFileSync(log, `cleaned up after ${last}\n`);
+    return [{ sourcePartition: { part: "0" }, sourceOffset: { last: last + 1_000 } }];
   },
   task(config, { part }) {
     let last = 0;

@@ -23,7 +23,7 @@ export function OtherSettings({
   onChange,
 }: {
   settings: readonly Setting[];
-  /** Has their errors, and warnings about unused ones. */
+  /** Has their errors. */
   validated: readonly ValidatedSetting[];
   /** The row that is being typed. */
   added: Setting;
@@ -49,7 +49,6 @@ export function OtherSettings({
       {settings.map(([name, value]) => (
         <Field
           key={name}
-          help={results.get(name)?.definition.documentation}
           error={results.get(name)?.value.errors[0]}
           label={<span className="mono break-all">{name}</span>}
         >
