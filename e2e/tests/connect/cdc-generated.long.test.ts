@@ -1,6 +1,7 @@
 /**
- * Seeded migrations, while the CDC task runs and while it is stopped. The test does only what the task's problems
- * say, and the copy must then equal the published tables. `CDC_SEEDS=1-200` or `CDC_SEEDS=7,9` selects the seeds.
+ * Seeded migrations, while the CDC task runs and while it is stopped. The test does only what the task's errors and
+ * problems say, and the copy must then equal the published tables.
+ * `CDC_SEEDS=1-200` or `CDC_SEEDS=7,9` selects the seeds.
  */
 import { seededRandom } from "@vitrine/core";
 import pg from "pg";
@@ -19,12 +20,14 @@ import { CdcDatabase } from "../../fixtures/connect/cdc-database.ts";
 import { type OtherServer, POSTGRES_VERSIONS, findPostgres } from "../../fixtures/connect/other-servers.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
-const SEEDS = (process.env["CDC_SEEDS"] ?? "1-8").split(",").flatMap((range) => {
+const SEEDS = (process.env["CDC_SEEDS"] ?? "1-12").split(",").flatMap((range) => {
   const [first, last = first] = range.split("-").map(Number);
   return Array.from({ length: last! - first! + 1 }, (_, at) => first! + at);
 });
 const ROUNDS = 8;
 const FIXES_MAX = 40;
+const NOTICE = /^the table \S+ is not (?:captured|in the pub)|^PostgreSQL rejects|^changes of \S+ are not captured/;
+const EARLIER = { "vitrine.defaults": "0.6" };
 const VIA_ROOT = "WITH (publish_via_partition_root)";
 /** null: the connector creates it. */
 const PUBLICATIONS = [
@@ -66,7 +69,12 @@ class Run {
     for (let fixes = 0; problems.length > 0; fixes += 1) {
       expect(fixes, problems.join("\n")).toBeLessThan(FIXES_MAX);
       this.#database.history.push(`-- ${problems[0]}`);
+      const hasFailed = this.#copy.failure !== null;
+      // By default, a listed problem is only about a table that has no copy, or whose writes PostgreSQL rejects.
+      if (!hasFailed && !("vitrine.defaults" in this.#copy.settings))
+        expect(problems.filter((problem) => !NOTICE.test(problem))).toEqual([]);
       await this.#fix(problems[0]!);
+      if (hasFailed) await this.#copy.stop().then(() => this.#copy.start());
       problems = await this.#settled();
     }
     expect(await this.#database.unpublished()).toEqual([]);
@@ -80,6 +88,7 @@ class Run {
   async #fix(problem: string): Promise<void> {
     const [statement, table] = [/\brun (.*)$/.exec(problem)?.[1], /shop\.\w+/.exec(problem)?.[0]];
     if (problem.includes("snapshot.repair.ids")) await this.#copy.repair(problem);
+    else if (problem.includes("restart the task to continue without it")) return;
     else if (statement !== undefined) await this.#client.query(statement);
     else if (/without a column list|publish these columns/.test(problem))
       await this.#client.query(republished(table!, ""));
@@ -97,7 +106,7 @@ class Run {
   }
 
   /**
-   * The problems, once the task has handled everything so far. A table that comes and goes shows that the catalog was
+   * The error or the problems, once the task has handled everything so far. A table that comes and goes shows that the catalog was
    * checked, and a mark that the stream has passed that check. The first check may be followed by an older comparison,
    * the second by the current one, and the third by the reads.
    */
@@ -108,12 +117,15 @@ class Run {
       await this.#client.query(
         exists ? "CREATE TABLE other.sentinel (id int PRIMARY KEY)" : "DROP TABLE other.sentinel",
       );
-      await copy.until("a check of the catalog", () => isMissed() !== exists);
+      await copy.until("a check of the catalog", () => copy.failure !== null || isMissed() !== exists);
       const id = (this.#marks += 1);
       await this.#client.query(`INSERT INTO marks.mark VALUES (${id})`);
-      await copy.until("the mark", () => copy.rows("marks.mark").some((row) => row["id"] === id));
+      await copy.until(
+        "the mark",
+        () => copy.failure !== null || copy.rows("marks.mark").some((row) => row["id"] === id),
+      );
     }
-    return copy.problems;
+    return copy.failure === null ? copy.problems : [copy.failure];
   }
 }
 
@@ -125,7 +137,7 @@ for (const major of POSTGRES_VERSIONS)
     });
     afterAll(() => server?.[Symbol.asyncDispose]());
 
-    test.each(SEEDS)("CP4 CP21 the copy is equal, or a problem's advice makes it so: seed %i", async (seed) => {
+    test.each(SEEDS)("CP4 CP21 CP27 the copy is equal, or a problem's advice makes it so: seed %i", async (seed) => {
       const publication = PUBLICATIONS[seed % PUBLICATIONS.length]!;
       const db = await CdcDatabase.create(server, SCHEMA, "CREATE TABLE other.sentinel (id int PRIMARY KEY)");
       // It shares the ownership of the tables, but is not a superuser, so policies can apply to it.
@@ -141,8 +153,11 @@ for (const major of POSTGRES_VERSIONS)
         "publication.name": "changes",
         "table.include.list": "shop.t_.*,marks.mark,other.sentinel",
         "schema.exclude.list": "other",
-        "snapshot.on.column.change": database.pick(["true", "false"]),
-        "skipped.operations": database.pick(["t", "none"]),
+        ...(seed % 3 === 0 && {
+          ...EARLIER,
+          "snapshot.on.column.change": database.pick(["true", "false"]),
+          "skipped.operations": database.pick(["t", "none"]),
+        }),
         "snapshot.fetch.size": "7",
         ...(publication !== null && { "publication.autocreate.mode": "disabled" }),
       });

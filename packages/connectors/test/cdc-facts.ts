@@ -26,6 +26,8 @@ export const RULES = captureRules(configOf());
 export const POLICY: Policy = {
   replacesCopies: false,
   rereads: false,
+  refreshes: () => false,
+  replaces: () => false,
   reportsRemovedRows: true,
   sendsTruncates: false,
   wantsRows: () => true,
@@ -88,7 +90,7 @@ export function catalog(tables: readonly TableFacts[], changed: Partial<CatalogF
   const options = { hasAllTables: false, viaRoot: true, sendsGenerated: false, operations: ["c", "u", "d", "t"] };
   const publication = { name: "changes", version: "1/1", ...options };
   const server = { serverVersion: 150_000, user: "reader", horizon: "1" };
-  return { ...server, publication, tables, bypassed: [], names: ["public.t"], types: [], ...changed };
+  return { ...server, publication, tables, bypassed: [], names: new Map([[100, "public.t"]]), types: [], ...changed };
 }
 
 export const observed = (facts: CatalogFacts, lists = [""]) => ({ facts, description: describe(facts, RULES, lists) });
@@ -109,9 +111,10 @@ export function compared(ledger: Ledger, now: TableFacts | CatalogFacts, more: C
   return afterObservation({ ...ledger, sightings: more.sightings ?? [] }, observation, { ...POLICY, ...more.policy });
 }
 
-/** What happens to a table: `read`, and a repair that can `send` its rows or must `empty` its copies first. */
-export function outcomeOf({ needsRead, repair }: Entry): string {
-  return [needsRead && "read", repair && (repair.needsEmptyCopy ? "empty" : "send")].filter(Boolean).join(" ");
+/** What happens to a table: `truncate`, `read`, and a repair that can `send` rows, or must `empty` or `rekey` copies. */
+export function outcomeOf({ needsRead, needsTruncate, repair }: Entry): string {
+  const manual = repair && (repair.needsNewKey ? "rekey" : repair.needsEmptyCopy ? "empty" : "send");
+  return [needsTruncate && "truncate", needsRead && "read", manual].filter(Boolean).join(" ");
 }
 
 export const outcome = ({ entries }: Ledger) => outcomeOf(entries[0]!);

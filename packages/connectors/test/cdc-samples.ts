@@ -13,6 +13,9 @@ import type { ColumnType } from "../src/postgres/types/value-kind.ts";
 
 export type Settings = Readonly<Record<string, string>>;
 
+/** A connector that 0.6.0 stored. */
+export const EARLIER = { "vitrine.defaults": "0.6" };
+
 export function configOf(settings: Settings = {}) {
   const required = { "database.hostname": "127.0.0.1", "database.user": "vitrine", "database.dbname": "postgres" };
   const all = { ...required, "topic.prefix": "shop", ...settings };

@@ -1,7 +1,7 @@
 import type { Position } from "@vitrine/connect/plugin";
 import { describe, expect, test, vi, onTestFinished } from "vitest";
 import { KEYLESS, PARTITIONED, READER, tables, useDatabase } from "../../test/cdc-database.ts";
-import { type Settings, eventOf, naming, summaryOf } from "../../test/cdc-samples.ts";
+import { EARLIER, type Settings, eventOf, naming, summaryOf } from "../../test/cdc-samples.ts";
 import { startTask } from "../../test/cdc-task.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { lsnText } from "./database/lsn.ts";
@@ -42,7 +42,7 @@ async function failureOf(settings: Settings, offset: Position | null = null): Pr
 describe("streaming", () => {
   test("every change of the captured tables follows the snapshot (IO50)", async () => {
     await db.run(tables("other"), "CREATE PUBLICATION dbz_publication FOR ALL TABLES");
-    const task = await running({ "table.include.list": "public.t", "skipped.operations": "none" });
+    const task = await running({ "table.include.list": "public.t" });
     await db.run(
       "INSERT INTO t VALUES (2); DELETE FROM other; UPDATE t SET id = 2 WHERE id = 2",
       "DELETE FROM t WHERE id = 1",
@@ -53,7 +53,7 @@ describe("streaming", () => {
     const [system] = await db.run("SELECT system_identifier FROM pg_control_system()");
     for (const record of records)
       expect(record).toMatchObject({
-        headers: [],
+        headers: eventOf(record).op === "t" ? [{ key: "__vitrine.truncate" }] : [],
         sourcePartition: { server: "shop" },
         sourceOffset: { system, timeline: 1 },
       });
@@ -214,7 +214,7 @@ describe("streaming", () => {
   });
 
   test("a new table is read, and a rename that was undone is a problem (CP12 CP13)", async () => {
-    const task = await running({ ...OFTEN, "table.exclude.list": "public.away" });
+    const task = await running({ ...OFTEN, ...EARLIER, "table.exclude.list": "public.away" });
     await db.run("ALTER TABLE t RENAME TO away; DELETE FROM away; ALTER TABLE away RENAME TO t", KEYLESS);
     expect(await task.next()).toEqual(["r log 1"]);
     expect(task.problems).toEqual([naming("public.t", "renamed")]);
@@ -232,9 +232,8 @@ describe("streaming", () => {
     await first.stop();
     expect(first.offset).not.toHaveProperty("description");
     await db.run("ALTER TABLE t ADD n int DEFAULT 7");
-    const second = await start({}, first.offset, first.description);
-    await second.until(() => second.problems.length > 0);
-    expect(second.problems).toEqual([naming("public.t", "column n")]);
+    const second = await start(OFTEN, first.offset, first.description);
+    expect(await second.next(2)).toEqual(["r t 1", "r t 2"]);
   });
 
   test("slot.failover marks the slot, or is a problem (IO58)", async () => {
@@ -277,12 +276,17 @@ describe("snapshot modes (IO50)", () => {
     expect(await second.next(2)).toEqual(["r u 1", "d t 1"]);
   });
 
-  test("only a repeated snapshot of a table without a key is a problem (CP25)", async () => {
+  test("only a repeated snapshot of a table without a key is a problem, or truncates it (CP25)", async () => {
     await db.run(KEYLESS);
     const first = await start(mode("always"));
     expect([await first.next(), first.problems]).toEqual([["r log 1"], []]);
-    const second = await start(mode("always"), first.offset);
+    const second = await start({ ...EARLIER, ...mode("always") }, first.offset);
     expect([await second.next(), second.problems]).toEqual([["r log 1"], [naming("public.log", "repeated")]]);
+    await db.run("INSERT INTO log VALUES (2)");
+    const third = await start(mode("always"), first.offset);
+    expect([await third.next(3), third.problems]).toEqual([["t log", "r log 1", "r log 2"], []]);
+    await db.run("INSERT INTO log VALUES (3)");
+    expect(await third.next()).toEqual(["c log 3"]);
   });
 
   test("a replica gets no change that its repeated snapshot contains (CP24)", async () => {
@@ -298,7 +302,7 @@ describe("snapshot modes (IO50)", () => {
       KEYLESS,
       "GRANT SELECT ON log TO reader; CREATE PUBLICATION dbz_publication FOR TABLE t, log",
     );
-    const task = await start({ ...READER, "snapshot.include.collection.list": "public.t" });
+    const task = await start({ ...READER, ...EARLIER, "snapshot.include.collection.list": "public.t" });
     await task.streaming();
     expect([task.records, task.problems]).toEqual([[], [naming("public.t", "GRANT SELECT")]]);
   });
@@ -323,14 +327,20 @@ describe("a lost position (IO58)", () => {
     ["does not exist", [DROP_SLOT], {}, "when_needed"],
     ["advanced", [ADVANCE_SLOT], {}, "always"],
     ["database cluster", [], { system: "1" }, "when_needed"],
-  ])("fails the task or causes a snapshot and a repair: %s", async (reason, statements, edit, name) => {
+  ])("fails the task or causes a truncate and a snapshot: %s", async (reason, statements, edit, name) => {
     const offset = { ...(await stopped()), ...edit };
     await db.run(...statements);
     expect(await failureOf({}, offset)).toEqual(naming(reason, "snapshot.mode=when_needed"));
     expect(await failureOf(mode("replica"), offset)).not.toContain("when_needed");
     const task = await start(mode(name), offset);
-    expect(await task.next(2)).toEqual(["r t 1", "r t 2"]);
-    expect([task.logs[0], task.problems]).toEqual([naming("warn", reason), [naming("all captured", reason)]]);
+    expect(await task.next(3)).toEqual(["t t", "r t 1", "r t 2"]);
+    expect([task.logs[0], task.problems]).toEqual([naming("warn", reason), []]);
+    await db.run("INSERT INTO t VALUES (3)");
+    expect(await task.next()).toEqual(["c t 3"]);
+    await task.stop();
+    await db.run(ADVANCE_SLOT);
+    const earlier = await start({ ...EARLIER, ...mode(name) }, offset);
+    expect([await earlier.next(3), earlier.problems]).toEqual([["r t 1", "r t 2", "r t 3"], [naming("all captured")]]);
   });
 
   test("an invalidated slot is replaced, also by a task that has taken its snapshot", async () => {
@@ -339,7 +349,7 @@ describe("a lost position (IO58)", () => {
     const lost = "SELECT FROM pg_replication_slots WHERE wal_status = 'lost'";
     while ((await db.run("SELECT pg_switch_wal()", "CHECKPOINT", lost)).length === 0);
     await db.configure();
-    expect([await task.next(), task.problems]).toEqual([["r t 1"], [naming("invalidated")]]);
+    expect([await task.next(2), task.problems]).toEqual([["t t", "r t 1"], []]);
     await db.run("DELETE FROM t");
     expect(await task.next()).toEqual(["d t 1"]);
   });
@@ -347,7 +357,7 @@ describe("a lost position (IO58)", () => {
   test("trust_slot continues at the slot, and lists the gap", async () => {
     const offset = await stopped();
     await db.run(ADVANCE_SLOT, "INSERT INTO t VALUES (3)");
-    const task = await start({ "offset.mismatch.strategy": "trust_slot" }, offset);
+    const task = await start({ ...EARLIER, "offset.mismatch.strategy": "trust_slot" }, offset);
     expect([await task.next(), task.problems]).toEqual([["c t 3"], [naming("advanced")]]);
   });
 

@@ -153,6 +153,7 @@ export class PostgresSourceTask implements SourceTask {
     const { value, done } = await session.snapshot.next();
     if (done || value.at(-1)!.sourceOffset["snapshot"] !== true) {
       this.#needsSnapshot = false;
+      this.#watch.finishSnapshot();
       await this.#disconnect();
     }
     return done ? [] : value;
@@ -194,9 +195,14 @@ export class PostgresSourceTask implements SourceTask {
   /** Returns no records when a checkpoint is due. */
   async #readChanges(session: Streaming, signal: AbortSignal): Promise<SourceRecord[]> {
     while (!signal.aborted && !this.#store.isCopyDue) {
+      const { failure, hasChanged } = this.#keeper;
+      // A repair's number must be stored before the error names it.
+      if (failure !== null && hasChanged) break;
+      if (failure !== null) throw new Error(failure);
       if (this.#watch.waitMs === 0) {
         // They share a connection, and a pause may have left a chunk query running.
-        if (!this.#watch.isReading) await this.#snapshots?.prepare(signal);
+        if (this.#watch.isReading) this.#snapshots?.discardChunk();
+        else await this.#snapshots?.prepare(signal);
         if (signal.aborted) break;
         // It may wait for a table's lock.
         const rows = await firstOf([this.#watch.next(this.#position!)], signal);
@@ -274,6 +280,8 @@ function markedLegacy<Located extends SourceOffset>(located: Located): Located {
 
 function hintFor(error: unknown): string {
   const { message } = error as Error;
+  // The connector's own errors have no code, and already name their fix.
+  if (codeOf(error) === "") return "";
   if (message.includes("wal_level")) return "; set wal_level=logical and restart the server";
   if (message.includes("row-level security")) return "; give the connector's user the attribute BYPASSRLS";
   if (codeOf(error) !== UNDEFINED_OBJECT || !message.includes("publication")) return "";

@@ -66,11 +66,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
       needsSnapshot ||= mode === "when_needed" || mode === "always";
       if (!needsSnapshot && mode === "replica")
         throw new Error(`${message}; to copy the tables again, stop the connector, reset its offsets and resume it`);
-      if (!needsSnapshot)
-        throw new Error(
-          `${message}; to take a new snapshot, set snapshot.mode=when_needed, or empty the copies and reset ` +
-            `the offsets`,
-        );
+      if (!needsSnapshot) throw new Error(`${message}; to take a new snapshot, set snapshot.mode=when_needed`);
       warn(`${message}; taking a new snapshot`);
     }
   }
@@ -80,7 +76,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     isCaptured: (table) => rules.isCaptured(table) || isSignalTable(config, table),
   };
   // The publication must be older than every change that the slot decodes.
-  const { viaRoot, unreadable } = await plan.watch.open(client, {
+  const { viaRoot, unreadable, truncated } = await plan.watch.open(client, {
     plan: { config, rules: published, connector },
     takesSnapshot: needsSnapshot,
     isNew: plan.position === null,
@@ -107,7 +103,8 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
       isInSnapshot: (table) => rules.isInSnapshot(table) && !unreadable.has(table.oid),
     };
     const onEmpty = plan.watch.keeper.noteEmpty;
-    return { position, snapshot: readSnapshot(client, { rules: readable, context, publication, position, onEmpty }) };
+    const snapshot = readSnapshot(client, { rules: readable, context, publication, position, truncated, onEmpty });
+    return { position, snapshot };
   }
   const failoverProblem = config["slot.failover"] ? await enableFailover(client, replication, slot) : null;
   plan.watch.keeper.setServerProblems(failoverProblem === null ? [] : [failoverProblem]);

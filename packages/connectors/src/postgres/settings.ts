@@ -1,5 +1,5 @@
 /** The settings of the PostgreSQL CDC source, named as in Debezium. */
-import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
+import { type ConfigOf, DEFAULTS_SETTING, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { UNAVAILABLE } from "../unavailable-value.ts";
 import { SIGNAL_SETTINGS } from "./incremental/settings.ts";
 import { keyColumnsError, listError } from "./records/name-lists.ts";
@@ -89,7 +89,8 @@ const SELECTION = {
   "skipped.operations": {
     type: "list",
     doc: "Operations to leave out: c, u, d, or t for TRUNCATE.",
-    default: ["t"],
+    default: [],
+    earlierDefault: ["t"],
     oneOf: ["c", "u", "d", "t", "none"],
   },
   "skip.messages.without.change": flag("Leave out updates of no captured column. Needs REPLICA IDENTITY FULL.", false),
@@ -149,11 +150,16 @@ const REPLICATION = {
     default: null,
     oneOf: ["all_tables", "filtered", "no_tables", "disabled"],
   },
-  "snapshot.on.column.change": flag("Read a table again when a migration has changed its existing rows.", false),
+  "snapshot.on.column.change": {
+    type: "boolean",
+    doc: "Read a table again when a migration has changed its existing rows. Unset: if the table has a snapshot.",
+    default: null,
+    earlierDefault: false,
+  },
   "snapshot.repair.ids": repairIds("The numbers of listed problems whose tables are to be read again."),
   "snapshot.repair.dismissed.ids": repairIds("The numbers of listed problems whose copies are to stay as they are."),
   "removed.rows.report.enabled": flag(
-    "List a problem when a truncate or a removed partition leaves rows in copies.",
+    "With false, copies retain the rows of a removed partition, and no problem is listed.",
     true,
   ),
   "table.poll.interval.ms": {
@@ -249,6 +255,7 @@ export const POSTGRES_SETTINGS = {
   ...FORMAT,
   ...SIGNAL_SETTINGS,
   ...UNSUPPORTED,
+  ...DEFAULTS_SETTING,
 } as const;
 
 export type PostgresSourceConfig = ConfigOf<typeof POSTGRES_SETTINGS>;
@@ -260,6 +267,9 @@ export const tableLists = (config: PostgresSourceConfig): string[] => [
   config["table.include.list"],
   config["table.exclude.list"],
 ];
+
+/** The connector was stored by an earlier release, whose records it must continue to send. */
+export const hasEarlierDefaults = (config: PostgresSourceConfig): boolean => config["vitrine.defaults"] === "0.6";
 
 export const isReplica = (config: PostgresSourceConfig): boolean => config["snapshot.mode"] === "replica";
 

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { KEYLESS, PARTITIONED, READER, tables, useDatabase } from "../../../test/cdc-database.ts";
 import { keeperOf, outcomeOf } from "../../../test/cdc-facts.ts";
 import {
+  EARLIER,
   type Settings,
   changeOf,
   contextOf,
@@ -16,7 +17,7 @@ import { CatalogWatch, type Opening } from "./catalog-watch.ts";
 
 const db = useDatabase();
 const END = 0xffn << 32n;
-const REREADS = { "snapshot.on.column.change": "true" };
+const REREADS = { ...EARLIER, "snapshot.on.column.change": "true" };
 
 async function watching(settings: Settings = {}, first: Partial<Opening> = { isNew: true, takesSnapshot: true }) {
   const [{ config, context, rules }, { keeper, problems }] = [contextOf(settings), keeperOf(null, settings)];
@@ -41,21 +42,25 @@ async function watching(settings: Settings = {}, first: Partial<Opening> = { isN
   return { watch, keeper, client, problems, open, next, compare, read, outcomes, opened: await open(first) };
 }
 
-test("real migrations are judged by their effect on copies (CP3 to CP11)", async () => {
+test.each([
+  [EARLIER, "send", "empty"],
+  [{}, "read", "truncate read"],
+])("real migrations are judged by their effect on copies with %j (CP3 to CP11)", async (settings, ...expected) => {
+  const [outdated, diverged] = expected;
   const cases: [statement: string, outcome: string][] = [
     ["CREATE INDEX ON $t (note); ALTER TABLE $t ALTER note SET DEFAULT 'x', ADD more int", ""],
     ["ALTER TABLE $t ALTER note TYPE varchar", ""],
     ["ALTER TABLE $t DROP note", ""],
     ["VACUUM FULL $t", ""],
-    ["ALTER TABLE $t ADD n int DEFAULT 1", "send"],
-    ["ALTER TABLE $t ADD n float DEFAULT random()", "send"],
-    ["ALTER TABLE $t ALTER note TYPE text USING 'new'", "send"],
-    ["ALTER TABLE $t ALTER id TYPE bigint", "empty"],
-    ["ALTER TABLE $t SET UNLOGGED; ALTER TABLE $t SET LOGGED", "empty"],
-    ["TRUNCATE $t", "empty"],
+    ["ALTER TABLE $t ADD n int DEFAULT 1", outdated],
+    ["ALTER TABLE $t ADD n float DEFAULT random()", outdated],
+    ["ALTER TABLE $t ALTER note TYPE text USING 'new'", outdated],
+    ["ALTER TABLE $t ALTER id TYPE bigint", diverged],
+    ["ALTER TABLE $t SET UNLOGGED; ALTER TABLE $t SET LOGGED", diverged],
+    ["TRUNCATE $t", diverged],
   ];
   await db.run(...cases.map((_, at) => `${tables(`t${at}`)}; ALTER TABLE t${at} ADD note text`));
-  const { compare, outcomes } = await watching({ "publication.autocreate.mode": "all_tables" });
+  const { compare, outcomes } = await watching({ ...settings, "publication.autocreate.mode": "all_tables" });
   await db.run(...cases.map(([statement], at) => statement.replaceAll("$t", `t${at}`)));
   await compare();
   expect(outcomes()).toEqual(cases.map(([, outcome]) => outcome));
@@ -67,7 +72,7 @@ test("only new storage is probed, and storage that cannot be read counts as move
     tables("t"),
     "GRANT SELECT ON t TO reader; CREATE PUBLICATION dbz_publication FOR ALL TABLES",
   );
-  const { next, keeper } = await watching(READER);
+  const { next, keeper } = await watching({ ...READER, ...EARLIER });
   await db.run("TRUNCATE p1, t", tables("later"));
   await next(0n);
   expect(keeper.pending!.contents).toEqual(
@@ -164,7 +169,7 @@ test("a table is read once the advice for each missing privilege has been follow
     tables("s.t"),
     "ALTER TABLE s.t ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION dbz_publication FOR TABLE s.t",
   );
-  const { opened, problems, next, read } = await watching(READER);
+  const { opened, problems, next, read } = await watching({ ...READER, ...EARLIER });
   expect(opened.unreadable).toEqual(new Set([await db.oidOf("s.t")]));
   for (const fix of ["USAGE", "SELECT", "BYPASSRLS"]) {
     expect([await read(), problems()]).toEqual([[], [naming("s.t", fix)]]);

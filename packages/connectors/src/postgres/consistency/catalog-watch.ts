@@ -12,7 +12,7 @@ import type { CaptureRules } from "../records/capture-rules.ts";
 import type { RecordContext } from "../records/change-records.ts";
 import { sentTables } from "./description.ts";
 import type { LedgerKeeper } from "./ledger-keeper.ts";
-import { isCurrent, newLedger, withGap, withReads } from "./ledger.ts";
+import { afterGap, isCurrent, newLedger, truncatedTables, withReads, withReadsDone } from "./ledger.ts";
 import { currentCut, isPrimary, writersOf } from "./log-queries.ts";
 import { Observer } from "./observer.ts";
 import { readProblem } from "./problems.ts";
@@ -23,6 +23,8 @@ import { afterUpgrade } from "./stored-ledger.ts";
 /** The checks of a large catalog may take a fiftieth of the time, unless that would make them rarer than this. */
 const CHECK_SHARE = 50;
 const INTERVAL_FACTOR_MAX = 12;
+/** Each attempt of a snapshot adds a cut, which covers those of the earlier attempts. */
+const CUTS_MAX = 100;
 
 export interface Opening {
   readonly plan: PublicationPlan;
@@ -31,6 +33,13 @@ export interface Opening {
   readonly isNew: boolean;
   /** Why changes before the new position are lost, if they are. */
   readonly gap: string | null;
+}
+
+interface Opened extends Publication {
+  /** The tables that a snapshot must leave out. */
+  readonly unreadable: ReadonlySet<number>;
+  /** Those that it must start with a truncate. */
+  readonly truncated: ReadonlySet<number>;
 }
 
 interface PlannedRead {
@@ -58,6 +67,8 @@ export class CatalogWatch {
   readonly #stored: Position | null;
   #watch: Watch | null = null;
   #nextCheckMs = 0;
+  /** The tables that the running snapshot truncates. */
+  #truncated: ReadonlySet<number> = new Set();
 
   constructor(rules: CaptureRules, context: RecordContext, stored: Position | null, keeper: LedgerKeeper) {
     this.keeper = keeper;
@@ -77,8 +88,8 @@ export class CatalogWatch {
     return this.isReading ? 0 : Math.max(0, this.#nextCheckMs - performance.now());
   }
 
-  /** Prepares the publication on a new connection. `unreadable`: the tables that a snapshot must leave out. */
-  async open(client: Client, opening: Opening): Promise<Publication & { unreadable: ReadonlySet<number> }> {
+  /** Prepares the publication on a new connection. */
+  async open(client: Client, opening: Opening): Promise<Opened> {
     const { keeper, overlap } = this;
     const { plan, takesSnapshot, isNew, gap } = opening;
     overlap.isPrimary = await isPrimary(client);
@@ -93,11 +104,8 @@ export class CatalogWatch {
       const described = await observer.describe();
       const tables = sentTables(described.facts, this.#rules);
       let ledger = keeper.ledger ?? newLedger(described);
-      if (gap !== null) {
-        // Another server's catalog cannot be compared with the description.
-        const { lastRepairId, retiredTables } = ledger;
-        ledger = withGap({ ...newLedger(described), lastRepairId, retiredTables }, gap, keeper.policy);
-      } else if (keeper.ledger === null && !isNew && !takesSnapshot)
+      if (gap !== null) ledger = afterGap(keeper.ledger, newLedger(described), gap, keeper.policy);
+      else if (keeper.ledger === null && !isNew && !takesSnapshot)
         ledger = afterUpgrade(ledger, this.#stored, tables, keeper.policy);
       const wanted = takesSnapshot ? tables.filter(this.#rules.isInSnapshot) : [];
       const blocked = wanted.filter((table) => readProblem(described.facts, table, this.#rules) !== null);
@@ -105,19 +113,34 @@ export class CatalogWatch {
       keeper.update(withReads(ledger, unreadable, true));
       const filled = wanted.filter(({ members }) => members.some(({ isEmpty }) => !isEmpty));
       if (!isNew && gap === null) overlap.reportRepeated(new Set(filled.map(({ oid }) => oid)).difference(unreadable));
-      keeper.setFacts(described.facts);
+      // The snapshot is their read. If it is interrupted, they still need their truncate.
+      const readable = new Set(wanted.map(({ oid }) => oid)).difference(unreadable);
+      this.#truncated = truncatedTables(keeper.ledger!, keeper.policy).intersection(readable);
+      if (this.#truncated.size > 0) keeper.update(withReads(keeper.ledger!, this.#truncated, false));
+      keeper.setFacts(described.facts, publication.isFollowed);
     }
     keeper.pending = null;
+    // Before there is a slot that would retain the log.
+    if (isNew && keeper.failure !== null) throw new Error(keeper.failure);
     this.#watch = { ...publication, client, observer, firstLsn: null, planned: null, cut: null, rows: null };
     this.#nextCheckMs = 0;
-    return { ...publication, unreadable };
+    return { ...publication, unreadable, truncated: this.#truncated };
   }
 
   /** Call it in the transaction of a snapshot that is later than the slot's position. */
   async cutSnapshot(client: Client): Promise<void> {
-    if (!this.keeper.policy.replacesCopies) return;
-    const cut = await currentCut(client, null);
-    this.keeper.update({ ...this.keeper.ledger!, cuts: [cut] });
+    const { keeper } = this;
+    if (keeper.policy.replacesCopies)
+      return keeper.update({ ...keeper.ledger!, cuts: [await currentCut(client, null)] });
+    if (this.#truncated.size === 0 || !this.overlap.isPrimary) return;
+    const cut = await currentCut(client, [...this.#truncated]);
+    keeper.update({ ...keeper.ledger!, cuts: [...(keeper.ledger!.cuts ?? []).slice(1 - CUTS_MAX), cut] });
+  }
+
+  /** Call it before the snapshot's last rows are returned. */
+  finishSnapshot(): void {
+    if (this.#truncated.size > 0) this.keeper.update(withReadsDone(this.keeper.ledger!, this.#truncated));
+    this.#truncated = new Set();
   }
 
   /** Checks the catalog, or returns the next rows of a read. */
@@ -165,12 +188,12 @@ export class CatalogWatch {
       keeper.pending = observation;
       watch.firstLsn ??= lsnNumber((observation ?? ledger).lsn);
       if (observation === null && horizon !== ledger.horizon) keeper.update({ ...ledger, horizon });
-      keeper.setFacts(described.facts);
+      keeper.setFacts(described.facts, isFollowed);
       return true;
     });
     // Earlier changes have the old columns, and would overwrite the rows that are read.
     if (!isChecked || position.lsn < watch.firstLsn! || position.lsn < lsnNumber(keeper.ledger!.lsn)) return;
-    await this.#startRead(watch, position);
+    if (keeper.failure === null) await this.#startRead(watch, position);
   }
 
   async #startRead(watch: Watch, position: LogPosition): Promise<void> {
@@ -192,7 +215,8 @@ export class CatalogWatch {
     }
     const rules = { ...this.#rules, isInSnapshot: ({ oid }: TableName) => planned.oids.has(oid) };
     const publication = this.#context.config["publication.name"];
-    const onEmpty = this.keeper.noteEmpty;
-    watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position, onEmpty });
+    const { noteEmpty: onEmpty, ledger, policy } = this.keeper;
+    const truncated = truncatedTables(ledger!, policy);
+    watch.rows = readSnapshot(client, { rules, context: this.#context, publication, position, truncated, onEmpty });
   }
 }

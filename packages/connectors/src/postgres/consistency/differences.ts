@@ -12,6 +12,8 @@ export type Effect = "outdated" | "surplus" | "diverged";
 export interface Difference {
   readonly effect: Effect;
   readonly reason: string;
+  /** The table had a key, and it no longer has the same columns. */
+  readonly changesKey?: boolean;
 }
 
 /**
@@ -50,9 +52,11 @@ const diverged = (reason: string): Difference => ({ effect: "diverged", reason }
 export function differencesOf(comparison: Comparison): Difference[] {
   const { before, now, sightings } = comparison;
   const isStranger = (one: Sighting) => one.kind === "table" && (one.oid !== now.oid || one.table !== now.name);
-  if (before.oid !== now.oid) return [diverged("another table has taken the name")];
-  if (sightings.some(isStranger)) return [diverged("the table was renamed or replaced for a while")];
+  const keys = keyDifferences(comparison);
+  if (before.oid !== now.oid) return [diverged("another table has taken the name"), ...keys];
+  if (sightings.some(isStranger)) return [diverged("the table was renamed or replaced for a while"), ...keys];
   return [
+    ...keys,
     ...streamDifferences(comparison),
     ...partitionDifferences(comparison),
     ...storageDifferences(comparison),
@@ -60,13 +64,23 @@ export function differencesOf(comparison: Comparison): Difference[] {
   ];
 }
 
+function keyDifferences({ before, now, sightings }: Comparison): Difference[] {
+  if (
+    isSameList(before.key, now.key) &&
+    !sightings.some((one) => one.kind === "key" && !isSameList(one.columns, now.key))
+  )
+    return [];
+  if (before.key.length === 0 || isSameList(before.key.toSorted(), now.key.toSorted()))
+    return [diverged("its key was changed")];
+  const reason = `its key was changed from (${before.key.join(", ")}) to (${now.key.join(", ")})`;
+  return [{ ...diverged(reason), changesKey: true }];
+}
+
 function* streamDifferences({ before, now, sightings, sendsTruncates }: Comparison): Generator<Difference> {
   if (!before.reasons.some((reason) => now.reasons.includes(reason)))
     yield diverged("its entry in the publication was changed");
   // With a second reason, PostgreSQL ignores the row filter of the first.
   else if (before.hasFilter !== now.hasFilter) yield diverged("its row filter was changed");
-  const hadOtherKey = sightings.some((one) => one.kind === "key" && !isSameList(one.columns, now.key));
-  if (hadOtherKey || !isSameList(before.key, now.key)) yield diverged("its key was changed");
   if (now.isStreamed && (!before.isStreamed || sightings.some(({ kind }) => kind === "key-not-logged")))
     yield diverged("some changes were not logged, or had no unique key");
   if (!sendsTruncates && sightings.some(({ kind }) => kind === "truncate"))

@@ -9,10 +9,11 @@ import {
   ledgerOf,
   member,
   observed,
+  outcomeOf,
   partitioned,
   table,
 } from "../../../test/cdc-facts.ts";
-import { type Settings, changeOf, naming, relationOf, shapeOf } from "../../../test/cdc-samples.ts";
+import { EARLIER, type Settings, changeOf, naming, relationOf, shapeOf } from "../../../test/cdc-samples.ts";
 import type { TableFacts } from "../database/catalog-facts.ts";
 import type { RowChange } from "../database/pgoutput.ts";
 import type { SentTable } from "./description.ts";
@@ -30,39 +31,54 @@ const observationOf = (one: TableFacts, lists?: string[]) => ({
 });
 
 describe("the keeper", () => {
+  const OWN = "snapshot.select.statement.overrides";
+  const UNREAD = { wantsRows: false, refreshes: false, replaces: false };
   test.each<[Settings, object]>([
     [{}, {}],
+    [EARLIER, { refreshes: false, replaces: false, sendsTruncates: false }],
+    [
+      { ...EARLIER, "skipped.operations": "none" },
+      { refreshes: false, replaces: false },
+    ],
     [{ "snapshot.mode": "always" }, { rereads: true }],
-    [{ "snapshot.on.column.change": "true" }, { rereads: true }],
-    [{ "snapshot.mode": "replica" }, { replacesCopies: true }],
-    [{ "snapshot.mode": "no_data" }, { wantsRows: false }],
-    [{ "snapshot.mode": "never" }, { wantsRows: false }],
-    [{ "snapshot.include.collection.list": "other" }, { wantsRows: false }],
-    [{ "removed.rows.report.enabled": "false" }, { reportsRemovedRows: false }],
-    [{ "skipped.operations": "d" }, { reportsRemovedRows: false, sendsTruncates: true }],
+    [{ "snapshot.on.column.change": "true" }, { rereads: true, refreshes: false }],
+    [{ "snapshot.on.column.change": "false" }, { refreshes: false, replaces: false }],
+    [{ "snapshot.mode": "replica" }, { replacesCopies: true, replaces: false }],
+    [{ "snapshot.mode": "no_data" }, UNREAD],
+    [{ "snapshot.mode": "never" }, UNREAD],
+    [{ "snapshot.include.collection.list": "other" }, UNREAD],
+    [{ [OWN]: "public.t", [`${OWN}.public.t`]: "TABLE v" }, { replaces: false }],
+    [{ "removed.rows.report.enabled": "false" }, { reportsRemovedRows: false, replaces: false }],
+    [{ "skipped.operations": "d" }, { reportsRemovedRows: false, replaces: false }],
+    [{ "skipped.operations": "t" }, { sendsTruncates: false, replaces: false }],
     [
       { "snapshot.repair.ids": "1,2", "snapshot.repair.dismissed.ids": "3" },
       { requestedIds: [1, 2], dismissedIds: [3] },
     ],
   ])("%j changes the policy by %j (CP14)", (settings, changed) => {
     const { policy } = keeperOf(null, settings).keeper;
-    expect({ ...policy, wantsRows: policy.wantsRows(table() as SentTable) }).toEqual({
+    const [refreshes, replaces] = [policy.refreshes("public.t"), policy.replaces("public.t")];
+    expect({ ...policy, refreshes, replaces, wantsRows: policy.wantsRows(table() as SentTable) }).toEqual({
       ...POLICY,
+      sendsTruncates: true,
+      refreshes: true,
+      replaces: true,
       wantsRows: true,
       ...changed,
     });
   });
 
   test("an observation is compared at its position, and its repair outlasts a restart (CP16 CP22)", () => {
-    const { keeper, problems } = keeperOf(ledgerOf(table()));
+    const { keeper, problems } = keeperOf(ledgerOf(table()), EARLIER);
     keeper.marked(OFFSET);
     keeper.pending = observationOf(RENAMED);
     keeper.reach(0x1fn);
     expect([keeper.hasChanged, problems()]).toEqual([false, []]);
     keeper.reach(0x20n);
     expect([keeper.hasChanged, keeper.pending, problems()]).toEqual([true, null, [naming("memo")]]);
-    expect(keeperOf(keeper.ledger).problems()).toEqual(problems());
-    expect(keeperOf(keeper.ledger, { "snapshot.repair.ids": "1" }).problems()).toEqual([]);
+    expect(keeperOf(keeper.ledger, EARLIER).problems()).toEqual(problems());
+    expect(keeperOf(keeper.ledger).keeper.ledger!.entries.map(outcomeOf)).toContain("read");
+    expect(keeperOf(keeper.ledger, { ...EARLIER, "snapshot.repair.ids": "1" }).problems()).toEqual([]);
   });
 
   test("a ledger that is too large to store is a problem (CP18)", () => {
@@ -163,7 +179,7 @@ describe("the overlap of reads and the stream (CP24 CP25)", () => {
 
   function overlapOf(changed: Partial<typeof USUAL> = {}) {
     const { ledger, key, mode, hasRowSecurity, pending, ...flags } = { ...USUAL, ...changed };
-    const { keeper, problems } = keeperOf(ledger, { "snapshot.mode": mode });
+    const { keeper, problems } = keeperOf(ledger, { ...EARLIER, "snapshot.mode": mode });
     keeper.setFacts(catalog([table({ hasRowSecurity })]));
     keeper.pending = pending;
     const [overlap, shape] = [Object.assign(new ReadOverlap(keeper), flags), shapeOf(COLUMNS, {}, key)];

@@ -1,6 +1,7 @@
 /** Holds a task's ledger: updates it from the stream, adds it to offsets, and reports the problems. No I/O. */
 import type { CapturedTables, SourceOffset } from "@vitrine/connect/plugin";
 import type { CatalogFacts } from "../database/catalog-facts.ts";
+import { isPublishable } from "../database/publication.ts";
 import { lsnNumber } from "../database/lsn.ts";
 import type { RowChange } from "../database/pgoutput.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
@@ -12,12 +13,14 @@ import {
   type Observation,
   type Policy,
   afterObservation,
+  sentNames,
   withAnswers,
   withEmptyRead,
   withSightings,
 } from "./ledger.ts";
 import type { LedgerStore } from "./ledger-store.ts";
-import { catalogProblems, readProblem, repairProblems } from "./problems.ts";
+import { policyOf, tableNamed } from "./policy.ts";
+import { catalogProblems, copyProblem, readProblem, renameProblem, repairProblems } from "./problems.ts";
 import { type Sighting, enumColumns, hasLabel, layoutSightings } from "./sightings.ts";
 import { STORED_BYTES_MAX } from "./stored-ledger.ts";
 
@@ -47,6 +50,7 @@ export class LedgerKeeper {
   #readable: ReadonlySet<number> = new Set();
   #catalogProblems: readonly string[] = [];
   #serverProblems: readonly string[] = [];
+  #copyProblem: string | null = null;
   #reportedTables = "";
 
   constructor(
@@ -56,21 +60,12 @@ export class LedgerKeeper {
     report: (problems: readonly string[]) => void,
     reportTables?: (captured: CapturedTables) => void,
   ) {
-    const { "snapshot.mode": mode, "skipped.operations": skipped } = config;
     this.#rules = rules;
     this.#config = config;
     this.#store = store;
     this.#report = report;
     this.#reportTables = reportTables;
-    this.policy = {
-      rereads: config["snapshot.on.column.change"] || mode === "always",
-      replacesCopies: mode === "replica",
-      reportsRemovedRows: config["removed.rows.report.enabled"] && !skipped.includes("d"),
-      sendsTruncates: !skipped.includes("t"),
-      wantsRows: (table) => mode !== "no_data" && mode !== "never" && rules.isInSnapshot(table),
-      requestedIds: config["snapshot.repair.ids"].map(Number),
-      dismissedIds: config["snapshot.repair.dismissed.ids"].map(Number),
-    };
+    this.policy = policyOf(config, rules);
     if (store.initial !== null) this.update(withAnswers(store.initial, this.policy));
   }
 
@@ -84,6 +79,20 @@ export class LedgerKeeper {
     return this.#ledger !== this.#marked;
   }
 
+  /**
+   * Why the task must stop: a copy cannot follow its table (CP27). It waits for a pending comparison, so that the
+   * ledger records what is to be repaired afterwards.
+   */
+  get failure(): string | null {
+    const ledger = this.#ledger;
+    if (ledger === null || this.pending !== null) return null;
+    const entries = ledger.entries.filter(
+      ({ table, repair }) => repair?.needsNewKey && this.policy.replaces(table.name),
+    );
+    const unread = this.dueTables().find(({ table, problem }) => problem && this.policy.replaces(qualifiedName(table)));
+    return this.#copyProblem ?? unread?.problem ?? repairProblems({ ...ledger, entries, repair: null })[0] ?? null;
+  }
+
   update(ledger: Ledger): void {
     this.#ledger = ledger;
     this.#reportAll();
@@ -95,8 +104,10 @@ export class LedgerKeeper {
     if (this.#ledger !== null) this.update(withEmptyRead(this.#ledger, name, Date.now()));
   };
 
-  setFacts(facts: CatalogFacts): void {
+  /** `isFollowed`: the connector publishes new tables itself. */
+  setFacts(facts: CatalogFacts, isFollowed = false): void {
     this.#facts = facts;
+    this.#copyProblem = this.#ledger && this.#findCopyProblem(facts, this.#ledger, isFollowed);
     const readable = sentTables(facts, this.#rules).filter((table) => readProblem(facts, table, this.#rules) === null);
     this.#readable = new Set(readable.map(({ oid }) => oid));
     this.#catalogProblems = catalogProblems(facts, this.#rules, this.#config);
@@ -163,6 +174,26 @@ export class LedgerKeeper {
       if (!hasLabel(parts, label)) sightings.push({ table, kind: "label", column, label });
     }
     if (sightings.length > 0) this.#record(change, sightings);
+  }
+
+  /** A table that has never been sent has no copy that could be wrong, so its problems do not stop the others. */
+  #findCopyProblem(facts: CatalogFacts, ledger: Ledger, isFollowed: boolean): string | null {
+    const [rules, { replaces }, sent] = [this.#rules, this.policy, sentNames(ledger)];
+    const captured = facts.tables.filter(rules.isCaptured);
+    const [oids, names] = [new Set(captured.map(({ oid }) => oid)), new Set(facts.names.values())];
+    for (const { oid, name } of ledger.entries.map(({ table }) => table)) {
+      const current = facts.names.get(oid);
+      const isLost = current !== undefined && !oids.has(oid) && !names.has(name);
+      if (isLost && replaces(name) && rules.isCaptured(tableNamed(name))) return renameProblem(name, current);
+    }
+    for (const table of captured) {
+      const name = qualifiedName(table);
+      const isAboutToBePublished = isFollowed && table.isOwned && isPublishable(facts, table);
+      const hasCopy = (table.entry !== null || sent.has(name)) && replaces(name);
+      const problem = hasCopy && !isAboutToBePublished ? copyProblem(facts, table, rules, this.#config) : null;
+      if (problem !== null) return problem;
+    }
+    return null;
   }
 
   #record({ transaction }: RowChange, sightings: readonly Sighting[]): void {

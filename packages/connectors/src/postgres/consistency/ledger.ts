@@ -12,12 +12,16 @@ export interface Repair {
   readonly reason: string;
   /** A read removes no row, so the copies must be emptied first. */
   readonly needsEmptyCopy: boolean;
+  /** A copy that has the old key cannot take the rows, even if it is empty. The task stops. */
+  readonly needsNewKey?: boolean;
 }
 
 export interface Entry {
   readonly table: DescribedTable;
   readonly retiredColumns: readonly string[];
   readonly needsRead: boolean;
+  /** Its next read or snapshot starts with a truncate. */
+  readonly needsTruncate?: boolean;
   readonly repair: Repair | null;
   /** When a read last found no row (CP26). */
   readonly emptyAtMs?: number;
@@ -50,9 +54,13 @@ export interface Observation {
 }
 
 export interface Policy {
-  /** Outdated tables are read without an operator. */
+  /** The settings explicitly request the read of every outdated table. */
   readonly rereads: boolean;
-  /** A read empties the copy first, so it repairs every difference. */
+  /** Whether this table, named `schema.table`, is read when it is outdated even without that request. */
+  readonly refreshes: (name: string) => boolean;
+  /** Whether a truncate and a read may replace its copies. If so, they must be equal, or the task stops (CP27). */
+  readonly replaces: (name: string) => boolean;
+  /** Of a replica: every read empties the copy first, so it repairs every difference. */
   readonly replacesCopies: boolean;
   readonly reportsRemovedRows: boolean;
   readonly sendsTruncates: boolean;
@@ -91,15 +99,50 @@ export function withSightings(ledger: Ledger, seen: readonly Sighting[], policy:
   return withGap({ ...ledger, sightings: [] }, "too many migrations happened between two checks", policy);
 }
 
-/** Changes of any table may have been lost. */
-export function withGap(ledger: Ledger, reason: string, policy: Policy): Ledger {
-  if (policy.replacesCopies) return withReads(ledger, new Set(ledger.entries.map(({ table }) => table.oid)), true);
+/** Changes of any table may have been lost. `names`: the tables that may have copies; null: all. */
+export function withGap(
+  ledger: Ledger,
+  reason: string,
+  policy: Policy,
+  names: ReadonlySet<string> | null = null,
+): Ledger {
+  const all = ledger.entries.map(({ table }) => table);
+  if (policy.replacesCopies) return withReads(ledger, new Set(all.map(({ oid }) => oid)), true);
+  if (all.some(({ name }) => policy.replaces(name))) {
+    const copied = all.filter(({ name }) => names?.has(name) !== false);
+    return withDifferences(ledger, new Map(copied.map(({ name }) => [name, [{ effect: "diverged", reason }]])), policy);
+  }
   const id = lastIdOf(ledger, policy) + 1;
   return { ...ledger, lastRepairId: id, repair: { id, reason, needsEmptyCopy: true } };
 }
 
 export function withReads(ledger: Ledger, oids: ReadonlySet<number>, needsRead: boolean): Ledger {
   return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? { ...one, needsRead } : one)) };
+}
+
+/** A read or a snapshot has sent every row of these tables, after a truncate if they needed one. */
+export function withReadsDone(ledger: Ledger, oids: ReadonlySet<number>): Ledger {
+  const done = ({ needsTruncate: _needsTruncate, ...entry }: Entry) => ({ ...entry, needsRead: false });
+  return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? done(one) : one)) };
+}
+
+/** The oids of the tables whose next read starts with a truncate. The settings may have changed since it was planned. */
+export function truncatedTables({ entries }: Ledger, policy: Policy): Set<number> {
+  const due = entries.filter(({ table, needsTruncate }) => needsTruncate === true && policy.replaces(table.name));
+  return new Set(due.map(({ table }) => table.oid));
+}
+
+/** The names under which rows may have been sent. */
+export function sentNames({ entries, retiredTables, sightings }: Ledger): Set<string> {
+  return new Set([...retiredTables, ...entries.map(({ table }) => table.name), ...sightings.map(({ table }) => table)]);
+}
+
+/** For another server or a new slot, whose catalog cannot be compared with the earlier description. */
+export function afterGap(earlier: Ledger | null, current: Ledger, reason: string, policy: Policy): Ledger {
+  if (earlier === null) return withGap(current, reason, policy);
+  const names = sentNames(earlier);
+  const retiredTables = [...names.difference(sentNames(current))].slice(-RETIRED_TABLES_MAX);
+  return withGap({ ...current, lastRepairId: earlier.lastRepairId, retiredTables }, reason, policy, names);
 }
 
 export function withEmptyRead(ledger: Ledger, name: string, emptyAtMs: number): Ledger {
@@ -112,18 +155,23 @@ export function withRepairDone(ledger: Ledger, oid: number, id: number): Ledger 
   return { ...ledger, entries: ledger.entries.map((one) => (isDone(one) ? { ...one, repair: null } : one)) };
 }
 
-/** Turns the repairs that the settings request into reads, and forgets those that they dismiss. */
-export function withAnswers(ledger: Ledger, { requestedIds, dismissedIds, rereads }: Policy): Ledger {
-  const isRequested = ({ id, needsEmptyCopy }: Repair) => requestedIds.includes(id) || (rereads && !needsEmptyCopy);
-  const open = (repair: Repair | null) =>
-    repair === null || isRequested(repair) || dismissedIds.includes(repair.id) ? null : repair;
-  const common = ledger.repair !== null && isRequested(ledger.repair) ? ledger.repair : null;
-  const entries = ledger.entries.map(({ repair, ...entry }) => ({
-    ...entry,
-    needsRead: entry.needsRead || common !== null || (repair !== null && isRequested(repair)),
-    repair: common !== null && repair !== null && repair.id < common.id ? null : open(repair),
-  }));
-  return { ...ledger, entries, repair: open(ledger.repair) };
+/** Turns the repairs that the settings request or allow into reads, and forgets those that they dismiss. */
+export function withAnswers(ledger: Ledger, policy: Policy): Ledger {
+  const { requestedIds, dismissedIds } = policy;
+  const isRequested = ({ id, needsEmptyCopy, needsNewKey = false }: Repair, name: string) =>
+    requestedIds.includes(id) || (needsEmptyCopy ? !needsNewKey && policy.replaces(name) : isRefreshed(name, policy));
+  const open = (repair: Repair | null) => (repair === null || dismissedIds.includes(repair.id) ? null : repair);
+  const [all, names] = [open(ledger.repair), ledger.entries.map(({ table }) => table.name)];
+  const isAllRequested = all !== null && names.every((name) => isRequested(all, name));
+  const entries = ledger.entries.map((entry): Entry => {
+    const [{ name }, repair] = [entry.table, open(entry.repair)];
+    const own = repair !== null && isRequested(repair, name) ? repair : null;
+    if (own === null && !isAllRequested) return { ...entry, repair };
+    const isDone = own !== null || (repair !== null && repair.id < all!.id && repair.needsNewKey !== true);
+    const needsTruncate = (isAllRequested || own!.needsEmptyCopy) && policy.replaces(name);
+    return { ...entry, needsRead: true, ...(needsTruncate && { needsTruncate }), repair: isDone ? null : repair };
+  });
+  return { ...ledger, entries, repair: isAllRequested ? null : all };
 }
 
 /** Call it once the stream has reached the observation. */
@@ -162,14 +210,13 @@ export function afterObservation(ledger: Ledger, observation: Observation, polic
     found.set(now.name, differencesOf({ ...common, ...before, now, facts: own, sightings }));
     return { ...entry, table: now, retiredColumns, needsRead: entry.needsRead || entry.table.oid !== now.oid };
   });
-  const retired = new Set([...ledger.retiredTables, ...earlier.keys(), ...byName.keys()]).difference(found);
-  const retiredTables = [...retired].slice(-RETIRED_TABLES_MAX);
+  const retiredTables = [...sentNames(ledger).difference(found)].slice(-RETIRED_TABLES_MAX);
   const next = { ...ledger, ...rest, lsn, horizon: facts.horizon, entries, retiredTables, sightings: [] };
   const isDue = (oid: number) => entries.some(({ table, needsRead }) => needsRead && table.oid === oid);
   if (next.startedOids !== undefined) next.startedOids = next.startedOids.filter(isDue);
   const judged = withDifferences(next, found, policy);
   if (ledger.publication === description.publication) return judged;
-  return withGap(judged, "the publication was altered or replaced", policy);
+  return withGap(judged, "the publication was altered or replaced", policy, sentNames(ledger));
 }
 
 /** Gives each table with differences a read or a repair. */
@@ -187,17 +234,23 @@ export function withDifferences(
     // Without a key, the rows that are read cannot replace those in the copy.
     const hasKey = entry.table.key.length > 0;
     const removing = differences.find(({ effect }) => effect !== "outdated" || !hasKey);
-    const cause = removing ?? differences[0];
+    const replaces = policy.replaces(entry.table.name);
+    const rekeying = replaces ? differences.find(({ changesKey }) => changesKey) : undefined;
+    const cause = rekeying ?? removing ?? differences[0];
     if (cause === undefined) return entry;
     if (policy.replacesCopies) return { ...entry, needsRead: true };
-    const needsRead =
-      entry.needsRead || (policy.rereads && hasKey && differences.some(({ effect }) => effect !== "surplus"));
+    if (replaces && rekeying === undefined)
+      return { ...entry, needsRead: true, ...(removing !== undefined && { needsTruncate: true }) };
+    const refreshes = rekeying === undefined && hasKey && isRefreshed(entry.table.name, policy);
+    const needsRead = entry.needsRead || (refreshes && differences.some(({ effect }) => effect !== "surplus"));
     if (removing === undefined && (needsRead || entry.repair?.needsEmptyCopy)) return { ...entry, needsRead };
     const [needsEmptyCopy, { reason }] = [removing !== undefined, cause];
     const kind = `${needsEmptyCopy} ${reason}`;
     let group = shared.get(kind);
-    if (group === undefined || group.tables === TABLES_PER_REPAIR_MAX)
-      shared.set(kind, (group = { repair: { id: (lastRepairId += 1), reason, needsEmptyCopy }, tables: 0 }));
+    if (group === undefined || group.tables === TABLES_PER_REPAIR_MAX) {
+      const repair = { id: (lastRepairId += 1), reason, needsEmptyCopy, ...(rekeying && { needsNewKey: true }) };
+      shared.set(kind, (group = { repair, tables: 0 }));
+    }
     group.tables += 1;
     return { ...entry, needsRead, repair: group.repair };
   });
@@ -233,6 +286,8 @@ function arrivalOf(
     return { differences: [{ effect: "diverged", reason: "it was migrated before its first check" }], needsRead: true };
   if (isSelected) {
     const lacksRows = policy.wantsRows(own) && now.members.some(({ isEmpty }) => !isEmpty);
+    // It has no copy yet, so even a table without a key needs no truncate.
+    if (policy.replaces(now.name)) return { differences: [], needsRead: lacksRows };
     const reason = "the settings did not select it before";
     return { differences: lacksRows ? [{ effect: "outdated", reason }] : [], needsRead: false };
   }
@@ -240,6 +295,8 @@ function arrivalOf(
     one.table !== now.name || (one.kind === "column" && !now.columns.some(([, name]) => name === one.name));
   return { differences: [], needsRead: !isStreamed || sightings.some(isRenamed) };
 }
+
+const isRefreshed = (name: string, { rereads, refreshes }: Policy) => rereads || refreshes(name);
 
 /** A table's first file has the number of its oid. */
 const isRewritten = ({ oid, file }: { readonly oid: number; readonly file: number }) => file !== 0 && file !== oid;

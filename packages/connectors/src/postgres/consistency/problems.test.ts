@@ -49,7 +49,7 @@ test("missing tables, unpublished operations and policies (CP1 CP20)", () => {
   const facts = catalog([table({ hasRowSecurity: true })]);
   expect(catalogProblems(facts, RULES, CONFIG)).toEqual([]);
   expect(readProblem(facts, sentTables(facts, RULES)[0]!, RULES)).toMatch(/public\.t .*"reader" BYPASSRLS$/);
-  const lacking = catalog([], { names: [], publication: { ...facts.publication, operations: ["c", "u"] } });
+  const lacking = catalog([], { names: new Map(), publication: { ...facts.publication, operations: ["c", "u"] } });
   expect(catalogProblems(lacking, RULES, CONFIG)).toEqual([
     expect.stringMatching(/does not publish delete/),
     expect.stringMatching(/^the entry public\.t of table\.include\.list matches no table/),
@@ -120,9 +120,19 @@ test("the problems of a publication name what it lacks (CP20)", () => {
   expect(problemsOf(table(), {}, { operations: [] })).toEqual([
     naming("insert, update, delete", "c,u,d", 'ALTER PUBLICATION "changes"'),
   ]);
-  expect(catalogProblems(catalog([], { bypassed: [table()], names: ["public.t", "public.u"] }), RULES, CONFIG)).toEqual(
-    [naming("public.t", "publish_via_partition_root")],
-  );
+  expect(
+    catalogProblems(
+      catalog([], {
+        bypassed: [table()],
+        names: new Map([
+          [1, "public.t"],
+          [2, "public.u"],
+        ]),
+      }),
+      RULES,
+      CONFIG,
+    ),
+  ).toEqual([naming("public.t", "publish_via_partition_root")]);
 });
 
 test.each([5, 6])("the fix for %i partitions has five statements", (length) => {

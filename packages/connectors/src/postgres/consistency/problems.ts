@@ -27,13 +27,18 @@ export function repairProblems({ entries, repair }: Ledger): string[] {
       const problem = repairProblem(tables, { ...own, reason: group.length > 1 ? `in each case ${reason}` : reason });
       // Rows that are streamed into the emptied copy would be read again.
       const hasKeys = group.every(({ table }) => table.key.length > 0);
-      return hasKeys ? problem : `${problem}, all while this connector is stopped`;
+      return hasKeys || own.needsNewKey ? problem : `${problem}, all while this connector is stopped`;
     }),
   ];
 }
 
-function repairProblem(tables: string, { id, reason, needsEmptyCopy }: Repair): string {
+function repairProblem(tables: string, { id, reason, needsEmptyCopy, needsNewKey }: Repair): string {
   const request = `add ${id} to snapshot.repair.ids`;
+  if (needsNewKey)
+    return (
+      `copies of ${tables} cannot follow, because ${reason}; let the sinks catch up, drop the copies or give them ` +
+      `the new key, and ${request}`
+    );
   return needsEmptyCopy
     ? `copies of ${tables} may have wrong rows, because ${reason}; let the sinks catch up, empty the copies ` +
         `(drop any whose primary key differs from the table's), and ${request}`
@@ -55,14 +60,32 @@ export function readProblem({ user }: CatalogFacts, table: SentTable, rules: Cap
   return null;
 }
 
+/** Why the copies of this captured table cannot stay equal to it, with the fix; null: they can (CP27). */
+export function copyProblem(
+  facts: CatalogFacts,
+  table: TableFacts,
+  rules: CaptureRules,
+  config: PostgresSourceConfig,
+): string | null {
+  const { entry } = table;
+  if (entry === null) return captureProblem(facts, table) ?? writeProblem(facts, table, rules, true);
+  return (
+    operationProblem(facts, config) ?? captureProblem(facts, table) ?? keyProblem(facts, { ...table, entry }, rules)
+  );
+}
+
+/** A table that had the name `earlier` still gets changes, but they no longer reach its copies. */
+export const renameProblem = (earlier: string, name: string): string =>
+  `the table ${earlier} was renamed to ${name}, which is not captured; rename it ` +
+  "back, add it to the table lists, or restart the task to continue without it";
+
 /** Each of these lasts only as long as its cause. */
 export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config: PostgresSourceConfig): string[] {
-  const { name: publication, operations } = facts.publication;
+  const publication = facts.publication.name;
   const captured = facts.tables.filter(rules.isCaptured);
-  const skipped: readonly string[] = config["skipped.operations"];
-  const lacking = [...OPERATIONS].filter(([op]) => !operations.includes(op) && !skipped.includes(op));
   const needsKeys = !isReplica(config);
-  const problems = [
+  return [
+    ...[operationProblem(facts, config)].filter((problem) => problem !== null),
     ...facts.tables.flatMap((table) => writeProblem(facts, table, rules, needsKeys) ?? []),
     ...captured.flatMap((table) => captureProblem(facts, table) ?? []),
     ...(needsKeys ? sentTables(facts, rules) : []).flatMap((table) => keyProblem(facts, table, rules) ?? []),
@@ -72,15 +95,21 @@ export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config
         `partitions instead; select them in the settings, or run ALTER PUBLICATION ${quoted(publication)} ` +
         `SET (publish_via_partition_root = true)`,
     ),
-    ...unmatchedPatterns(config["table.include.list"], facts.names).map(
+    ...unmatchedPatterns(config["table.include.list"], [...facts.names.values()]).map(
       (pattern) => `the entry ${pattern} of table.include.list matches no table; create one, or correct the list`,
     ),
   ];
-  if (lacking.length === 0) return problems;
+}
+
+function operationProblem(facts: CatalogFacts, config: PostgresSourceConfig): string | null {
+  const { name: publication, operations } = facts.publication;
+  const skipped: readonly string[] = config["skipped.operations"];
+  const lacking = [...OPERATIONS].filter(([op]) => !operations.includes(op) && !skipped.includes(op));
+  if (lacking.length === 0) return null;
   const [codes, names] = [lacking.map(([op]) => op).join(), lacking.map(([, name]) => name).join(", ")];
   const statement = `ALTER PUBLICATION ${quoted(publication)} SET (publish = 'insert, update, delete, truncate')`;
   const fix = `add ${codes} to skipped.operations, or run ${statement}`;
-  return [`the publication ${publication} does not publish ${names} for any table; ${fix}`, ...problems];
+  return `the publication ${publication} does not publish ${names} for any table; ${fix}`;
 }
 
 function writeProblem(facts: CatalogFacts, table: TableFacts, rules: CaptureRules, needsKeys: boolean): string | null {

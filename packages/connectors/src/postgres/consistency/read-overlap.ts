@@ -8,7 +8,7 @@ import { qualifiedName } from "../records/capture-rules.ts";
 import type { TableShape } from "../records/table-shape.ts";
 import type { Difference } from "./differences.ts";
 import type { LedgerKeeper } from "./ledger-keeper.ts";
-import { type Entry, withDifferences, withReads } from "./ledger.ts";
+import { type Entry, truncatedTables, withDifferences, withReadsDone } from "./ledger.ts";
 import { type ReadCut, contains, hadEnded } from "./read-cut.ts";
 
 /** Only the latest commits can be streamed but not yet visible: at most one for each connection. */
@@ -22,7 +22,7 @@ export class ReadOverlap {
   isPrimary = false;
   readonly #keeper: LedgerKeeper;
   readonly #byOid = new WeakMap<readonly Entry[], ReadonlyMap<number, Entry>>();
-  /** Transactions whose changes were left to a coming read. */
+  /** Streamed transactions. Their changes may have been left to a coming read, or be removed by its truncate. */
   readonly #awaited = new Set<number>();
 
   constructor(keeper: LedgerKeeper) {
@@ -39,11 +39,9 @@ export class ReadOverlap {
     const isLeftToRead = mayBeRead && (replacesCopies || this.#willBeRead(change, entry));
     // A new table has no copy yet, so what the stream shows of it does not matter.
     if (!isLeftToRead || replacesCopies || entry !== undefined) keeper.observe(change, shape);
-    if (isLeftToRead) {
-      this.#awaited.add(change.transaction.id);
-      if (this.#awaited.size > AWAITED_MAX) this.#awaited.delete(this.#awaited.values().next().value!);
-      return false;
-    }
+    this.#awaited.add(change.transaction.id);
+    if (this.#awaited.size > AWAITED_MAX) this.#awaited.delete(this.#awaited.values().next().value!);
+    if (isLeftToRead) return false;
     if (mayBeRead) this.#markStarted([change.relation.oid]);
     return keeper.ledger!.cuts?.some((cut) => contains(cut, change)) !== true;
   }
@@ -51,8 +49,8 @@ export class ReadOverlap {
   /** Those of the tables whose reads need a cut. */
   exactAmong(oids: ReadonlySet<number>): number[] {
     const { ledger, policy } = this.#keeper;
-    const isExact = ({ table }: Entry) => oids.has(table.oid) && (policy.replacesCopies || table.key.length === 0);
-    return ledger!.entries.filter(isExact).map(({ table }) => table.oid);
+    if (policy.replacesCopies) return ledger!.entries.map(({ table }) => table.oid).filter((oid) => oids.has(oid));
+    return [...new Set(this.#keylessAmong(oids)).union(truncatedTables(ledger!, policy).intersection(oids))];
   }
 
   /** false: the read would lack a change that was left to it, so it must start later. */
@@ -65,11 +63,11 @@ export class ReadOverlap {
 
   /** Call before a read's rows are returned, except for the last ones. */
   continueRead(oids: ReadonlySet<number>): void {
-    if (!this.#keeper.policy.replacesCopies) this.#markStarted(this.exactAmong(oids));
+    if (!this.#keeper.policy.replacesCopies) this.#markStarted(this.#keylessAmong(oids));
   }
 
   finishRead(oids: ReadonlySet<number>, cut: ReadCut | null): void {
-    const { cuts = [], startedOids = [], ...ledger } = withReads(this.#keeper.ledger!, oids, false);
+    const { cuts = [], startedOids = [], ...ledger } = withReadsDone(this.#keeper.ledger!, oids);
     const unfinished = startedOids.filter((oid) => !oids.has(oid));
     this.#keeper.update({ ...ledger, cuts: cut === null ? cuts : [...cuts, cut], startedOids: unfinished });
   }
@@ -77,17 +75,26 @@ export class ReadOverlap {
   /** These tables are read although their copies may have rows. */
   reportRepeated(oids: ReadonlySet<number>): void {
     const { ledger, policy } = this.#keeper;
-    const exact = new Set(policy.replacesCopies ? [] : this.exactAmong(oids));
+    const exact = new Set(policy.replacesCopies ? [] : this.#keylessAmong(oids));
     const repeated = ledger!.entries.filter(({ table, repair }) => exact.has(table.oid) && repair === null);
     const found = new Map(repeated.map(({ table }) => [table.name, [REPEATED]]));
-    if (found.size > 0) this.#keeper.update(withDifferences(ledger!, found, policy));
+    // Without a cut, the stream would repeat rows after the truncate too.
+    const possible = this.isPrimary ? policy : { ...policy, replaces: () => false };
+    if (found.size > 0) this.#keeper.update(withDifferences(ledger!, found, possible));
   }
 
   /** No change before `lsn` will be streamed again. */
   forgetBefore(lsn: bigint): void {
     const ledger = this.#keeper.ledger!;
+    // Ids wrap around, so an old one would seem to be running again one day.
+    for (const id of this.#awaited) if (((id - Number(ledger.horizon)) | 0) < 0) this.#awaited.delete(id);
     const cuts = ledger.cuts?.filter((cut) => lsn < lsnNumber(cut.lsn)) ?? [];
     if (cuts.length < (ledger.cuts?.length ?? 0)) this.#keeper.update({ ...ledger, cuts });
+  }
+
+  #keylessAmong(oids: ReadonlySet<number>): number[] {
+    const tables = this.#keeper.ledger!.entries.map(({ table }) => table);
+    return tables.filter(({ oid, key }) => oids.has(oid) && key.length === 0).map(({ oid }) => oid);
   }
 
   #entryOf({ relation }: RowChange): Entry | undefined {

@@ -88,7 +88,7 @@ export interface CatalogFacts {
   readonly tables: readonly TableFacts[];
   /** Wanted partitioned tables whose changes are published only under partitions that are not wanted. */
   readonly bypassed: readonly TableName[];
-  /** `schema.table` of every table and partition. */
-  readonly names: readonly string[];
+  /** By oid, `schema.table` of every table and partition. */
+  readonly names: ReadonlyMap<number, string>;
   readonly types: TypeParts;
 }

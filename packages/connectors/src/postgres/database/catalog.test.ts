@@ -107,7 +107,11 @@ describe("facts", () => {
     expect(await factsOf(/log/, READER)).toMatchObject({
       user: "reader",
       publication: { name: "pub", hasAllTables: false, viaRoot: false, operations: ["c", "d"] },
-      names: ["public.log", "public.t", "public.unwanted"],
+      names: new Map([
+        [await db.oidOf("log"), "public.log"],
+        [await db.oidOf("t"), "public.t"],
+        [await db.oidOf("unwanted"), "public.unwanted"],
+      ]),
       bypassed: [],
       types: [[expect.any(Number), [naming("=calm")]]],
       tables: [

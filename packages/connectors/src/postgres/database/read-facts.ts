@@ -168,7 +168,8 @@ export async function readFacts(
   const bypassed = viaRoot
     ? []
     : relations.filter((table) => table.kind === "p" && isWanted(table) && isBypassed(table));
-  return { ...server, tables, bypassed, names: relations.map(qualifiedName), types: parts };
+  const names = new Map(relations.map((table) => [table.oid, qualifiedName(table)]));
+  return { ...server, tables, bypassed, names, types: parts };
 }
 
 function entryOf(

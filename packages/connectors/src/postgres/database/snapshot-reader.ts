@@ -4,8 +4,8 @@ import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { Catalog, listTables } from "./catalog.ts";
-import type { RecordContext, TableRecords } from "../records/change-records.ts";
-import { READ_START, tableRecords } from "../records/replica-records.ts";
+import { READ_START, type RecordContext, type TableRecords } from "../records/change-records.ts";
+import { tableRecords } from "../records/replica-records.ts";
 import { isReplica } from "../settings.ts";
 import { referencedFirst } from "./table-order.ts";
 import { codeOf, quoted, sqlName, UNDEFINED_TABLE } from "./connection.ts";
@@ -22,6 +22,8 @@ export interface SnapshotPlan {
   readonly publication: string | null;
   /** Where streaming starts afterwards. */
   readonly position: LogPosition;
+  /** The oids of the tables whose rows follow a truncate. */
+  readonly truncated?: ReadonlySet<number>;
   /** Gets the qualified name of each table that has no row, of which no record tells. */
   readonly onEmpty?: (table: string) => void;
 }
@@ -99,7 +101,7 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
   for (const table of await referencedFirst(client, tables)) {
     const description = await catalog.describe(table, table.columns);
     const records = tableRecords(tableShape(description, rules, config), context);
-    if (isReplica(config)) yield { records, rows: [READ_START] };
+    if (isReplica(config) || plan.truncated?.has(table.oid)) yield { records, rows: [READ_START] };
     const { key, value } = records.shape;
     const used = new Set([...key, ...value].map(({ index }) => index));
     const names = description.columns.map(({ name }) => name);

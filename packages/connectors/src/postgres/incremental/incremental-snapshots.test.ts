@@ -128,7 +128,7 @@ describe("signals", () => {
   async function started(settings: Settings = {}, ledger: Ledger | null = null) {
     const [{ rules, context }, { keeper }, logs] = [
       contextOf({ ...PAIRS, ...settings }),
-      keeperOf(ledger),
+      keeperOf(ledger, { "snapshot.on.column.change": "false" }),
       [] as string[],
     ];
     const relation = { ...relationOf(["id"], ["id"], 23), ...(await db.nameOf("t")) };

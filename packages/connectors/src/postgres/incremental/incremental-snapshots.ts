@@ -80,6 +80,11 @@ export class IncrementalSnapshots {
     if (!signal.aborted) this.#preparing = null;
   }
 
+  /** Call when tables are read otherwise. The chunk may be older, and the changes that would correct it left out. */
+  discardChunk(): void {
+    this.#chunk = null;
+  }
+
   /** How long the task may wait for changes. */
   waitMs(position: LogPosition): number {
     if (this.#stored !== position.incremental || (this.#chunk !== null && position.lsn >= this.#chunk.lsn)) return 0;

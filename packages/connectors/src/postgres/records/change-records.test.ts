@@ -1,8 +1,9 @@
 import type { Schema, SourceRecord } from "@vitrine/connect/plugin";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { type Settings, changeOf, contextOf, eventOf, naming, shapeOf } from "../../../test/cdc-samples.ts";
+import { EARLIER, type Settings, changeOf, contextOf, eventOf, naming, shapeOf } from "../../../test/cdc-samples.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
-import { READ_START, tableRecords } from "./replica-records.ts";
+import { READ_START } from "./change-records.ts";
+import { tableRecords } from "./replica-records.ts";
 
 const OFFSET = { lsn: "1/A", change: 17 };
 const HEADER = { key: "common", value: "x" };
@@ -122,7 +123,9 @@ describe("operations (IO53)", () => {
     ["c", null, ["2"], {}, [CREATE]],
     ["d", ["1"], null, {}, [DELETE, TOMBSTONE]],
     ["d", ["1"], null, { "tombstones.on.delete": "false" }, [DELETE]],
-    ["t", null, null, {}, []],
+    ["t", null, null, {}, ["t null"]],
+    ["t", null, null, EARLIER, []],
+    ["t", null, null, skipping("t"), []],
     ["t", null, null, skipping("none"), ["t null"]],
     ["u", ["1"], ["2"], skipping("u"), [DELETE, TOMBSTONE, CREATE]],
     ["u", ["1"], ["2"], skipping("c"), [DELETE, TOMBSTONE]],
@@ -135,6 +138,24 @@ describe("operations (IO53)", () => {
   ])("%s from %j to %j with %j sends %j", (op, before, after, settings, expected) => {
     const { of, warnings } = formatOf(settings);
     expect([of(op, before, after).map(brief), warnings]).toEqual([expected, []]);
+  });
+
+  test("a truncate goes to every partition with an id of its own, except for a stored connector", () => {
+    const { of, read } = formatOf({ "skipped.operations": "none" });
+    const truncates = [of("t", null, null)[0]!, of("t", null, null)[0]!, read(READ_START)];
+    const header = {
+      key: "__vitrine.truncate",
+      value: expect.stringMatching(/^table=public\.t&id=[\w-]+$/) as unknown,
+    };
+    for (const record of truncates)
+      expect(record).toMatchObject({
+        toEveryPartition: true,
+        headers: [HEADER, header],
+        value: { value: { op: "t" } },
+      });
+    expect(new Set(truncates.map(({ headers }) => headers![1]!.value)).size).toBe(3);
+    const [earlier] = formatOf({ ...EARLIER, "skipped.operations": "none" }).of("t", null, null);
+    expect([earlier!.toEveryPartition, earlier!.headers]).toEqual([undefined, [HEADER]]);
   });
 
   test("each record of a key change names the other key", () => {
@@ -170,7 +191,10 @@ describe("operations (IO53)", () => {
     const lenient = formatOf({ "event.converting.failure.handling.mode": "skip", ...skipping("none") }, [
       "id interval",
     ]);
-    expect([lenient.read(["infinity"]).headers, lenient.of("t", null, null)[0]!.headers]).toEqual([[HEADER], [HEADER]]);
+    expect([lenient.read(["infinity"]).headers, lenient.of("t", null, null)[0]!.headers!.slice(0, -1)]).toEqual([
+      [HEADER],
+      [HEADER],
+    ]);
   });
 });
 

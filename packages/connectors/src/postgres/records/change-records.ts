@@ -1,13 +1,14 @@
 /** Turns the rows and changes of one table into records (IO53). */
+import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectHeader, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import { TRUNCATE_HEADER, ownValue } from "@vitrine/core";
 import { EXACT_HEADER, type ExactValue, exactHeader } from "../../jdbc/exact-values.ts";
 import { qualifiedName } from "./capture-rules.ts";
 import type { EnvelopeFormat, EventSource } from "./envelope.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
 import { type Field, type Row, RowFormat } from "./row-format.ts";
-import type { PostgresSourceConfig } from "../settings.ts";
+import { type PostgresSourceConfig, hasEarlierDefaults } from "../settings.ts";
 import type { TableShape } from "./table-shape.ts";
 
 export interface RecordContext {
@@ -20,6 +21,9 @@ export interface RecordContext {
 }
 
 export type TableRecords = Pick<ChangeRecords, "shape" | "read" | "of">;
+
+/** Stands for the truncate that precedes the rows of a read. */
+export const READ_START: Tuple = [];
 
 const NOTHING: SchemaAndValue = { value: null };
 
@@ -47,6 +51,7 @@ export class ChangeRecords {
 
   /** A row of a snapshot. */
   read(row: Tuple, source: EventSource, offset: Position): SourceRecord {
+    if (row === READ_START) return this.#truncate(source, offset);
     return this.#withExactValues(
       this.#record(this.#key(row) ?? NOTHING, this.#value("r", null, row, source), source, offset),
       row,
@@ -74,6 +79,7 @@ export class ChangeRecords {
       ];
     }
     if (skipped.includes(op)) return [];
+    if (op === "t") return [this.#truncate(source, offset)];
     if (op === "d") return this.#deletion(oldKey, before, source, offset, headers);
     if (op === "u" && config["skip.messages.without.change"] && this.#isUnchanged(before, after)) return [];
     if (op === "u" && newKey === null) this.#warnOfMissingKey();
@@ -101,6 +107,17 @@ export class ChangeRecords {
       );
     }
     return values.length === 0 ? record : { ...record, headers: [...record.headers!, exactHeader(row, values)] };
+  }
+
+  /**
+   * The id is new even if the truncate is sent again after a crash: the changes before it are then repeated too, so a
+   * reader that ignored it would retain their rows.
+   */
+  #truncate(source: EventSource, offset: Position): SourceRecord {
+    const record = this.#record(NOTHING, this.#value("t", null, null, source), source, offset);
+    if (hasEarlierDefaults(this.#context.config)) return record;
+    const value = new URLSearchParams({ table: qualifiedName(this.shape.table), id: randomUUID() }).toString();
+    return { ...record, toEveryPartition: true, headers: [...record.headers!, { key: TRUNCATE_HEADER, value }] };
   }
 
   #deletion(

@@ -6,15 +6,12 @@ import type { ReplicaEvent, ReplicaRow } from "../../replica-event.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
 import { positionOf } from "../position.ts";
 import { isReplica, topicPrefix } from "../settings.ts";
-import { ChangeRecords, type RecordContext, type TableRecords } from "./change-records.ts";
+import { ChangeRecords, READ_START, type RecordContext, type TableRecords } from "./change-records.ts";
 import type { TableShape } from "./table-shape.ts";
 
 export function tableRecords(shape: TableShape, context: RecordContext): TableRecords {
   return new (isReplica(context.config) ? ReplicaRecords : ChangeRecords)(shape, context);
 }
-
-/** Stands for the start of a read among its rows. */
-export const READ_START: Tuple = [];
 
 const hex = (value: number | bigint, digits: number) => value.toString(16).padStart(digits, "0");
 
