@@ -186,6 +186,8 @@ export interface SinkTask {
    * lower offsets: records below a committed offset are not delivered again.
    */
   commit?(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[] | void> | readonly TopicOffset[] | void;
+  /** Called once the offsets that `commit` allowed are stored. */
+  committed?(offsets: readonly TopicOffset[]): Promise<void> | void;
   /**
    * Called when these partitions move to another task, or their topic was deleted. `commit` is called first, unless the
    * partitions are already lost. The partitions of a recreated topic are opened again, and start at offset 0.

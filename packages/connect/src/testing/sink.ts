@@ -25,7 +25,7 @@ export interface TestRecord {
 
 export interface TestedSink {
   put(records: readonly TestRecord[]): Promise<void>;
-  /** Calls the task's `commit`, as before a rebalance, and returns the offsets that the task allows. */
+  /** Calls the task's `commit` and `committed`, as before a rebalance, and returns the offsets that the task allows. */
   commit(): Promise<readonly TopicOffset[]>;
   /** Closes the partitions of a topic as the worker does when the topic is deleted. */
   deleteTopic(topic: string): Promise<void>;
@@ -87,7 +87,9 @@ export async function startSink<Defs extends SettingDefs>(
     },
     async commit() {
       const offsets = [...next.values()];
-      return (await task.commit?.(offsets)) ?? offsets;
+      const allowed = (await task.commit?.(offsets)) ?? offsets;
+      await task.committed?.(allowed);
+      return allowed;
     },
     async deleteTopic(name) {
       const gone = [...next.values()].filter(({ topic }) => topic === name);

@@ -50,6 +50,7 @@ const calls: ThreadCalls = {
   open: (partitions) => sink!.open(partitions),
   put: (encoded, topicIds) => sink!.put(encoded, topicIds),
   commit: (offsets) => sink!.commit(offsets),
+  sinkCommitted: (offsets) => sink!.committed(offsets),
   close: (partitions) => sink!.close(partitions),
   async stop() {
     ending.abort();

@@ -56,6 +56,10 @@ export class SinkSide {
     return (await this.#retrying(() => this.#task.commit?.(offsets))) ?? offsets;
   }
 
+  async committed(offsets: readonly TopicOffset[]): Promise<void> {
+    await this.#retrying(() => this.#task.committed?.(offsets));
+  }
+
   async close(partitions: readonly ClosedPartition[]): Promise<void> {
     await this.#retrying(() => this.#task.close?.(partitions));
   }

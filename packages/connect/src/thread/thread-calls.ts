@@ -111,6 +111,7 @@ export type ThreadCalls = {
   put(encoded: EncodedRecords, topicIds: TopicIds): Promise<void>;
   /** Offsets that may be committed. */
   commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]>;
+  sinkCommitted(offsets: readonly TopicOffset[]): Promise<void>;
   close(partitions: readonly ClosedPartition[]): Promise<void>;
   stop(): Promise<void>;
 };

@@ -202,6 +202,7 @@ class SinkLoop {
     const allowed = await thread.calls.call("commit", [offsets]);
     const error = await this.#consumer.commit(allowed);
     if (error !== null) counters.lastError = `offsets could not be committed: ${error}`;
+    else await thread.calls.call("sinkCommitted", [allowed]);
   }
 
   #matching(): readonly string[] {

@@ -27,7 +27,7 @@ export class AppendedFile {
     this.#inode = ino;
     if (size === 0n) return { isEmpty: true, isOther };
     const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(1), 0, 1, Number(size) - 1);
-    // A full disk or a crash can leave a partial line. Its record is redelivered, and must start on a new line.
+    // The next record must start on a new line.
     if (bytesRead === 1 && buffer[0] !== LF) await this.#handle.appendFile("\n");
     return { isEmpty: false, isOther };
   }
@@ -38,7 +38,7 @@ export class AppendedFile {
     return buffer.toString("utf8", 0, bytesRead).split(/[\r\n]/, 1)[0]!;
   }
 
-  async append(data: string | Uint8Array): Promise<void> {
+  async append(data: Uint8Array): Promise<void> {
     await this.#handle!.appendFile(data);
     const { size, ctimeNs } = await this.#handle!.stat({ bigint: true });
     this.#version = `${size} ${ctimeNs}`;

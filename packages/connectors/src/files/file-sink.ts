@@ -1,11 +1,20 @@
 /** Appends records to a file as lines, NDJSON or CSV. */
-import type { SchemaAndValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type {
+  SchemaAndValue,
+  SinkContext,
+  SinkRecord,
+  SinkTask,
+  TopicOffset,
+  TopicPartition,
+} from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
 import { cellsOf } from "@vitrine/formats/csv";
 import { withoutMark } from "@vitrine/formats/files";
+import { Deletions, NULL_VALUES_SETTING, rejectTruncate } from "../deletions.ts";
 import { exactValue } from "../exact-bytes.ts";
 import { DECIMAL_FORMAT, type DecimalFormat, jsonWithDecimals } from "../numeric-decimals.ts";
 import { RetriableError } from "../retriable-error.ts";
+import { AppendLog } from "./append-log.ts";
 import { AppendedFile } from "./appended-file.ts";
 import { headerRow, valueRow } from "./csv-row.ts";
 import { characterOf } from "./file-source-settings.ts";
@@ -19,6 +28,7 @@ interface FileSinkConfig {
   readonly format: "lines" | "ndjson" | "csv";
   readonly "csv.separator.char": string;
   readonly "csv.columns": readonly string[];
+  readonly "behavior.on.null.values": string | null;
   readonly "decimal.format": DecimalFormat;
 }
 
@@ -26,6 +36,9 @@ class FileSinkTask implements SinkTask {
   readonly #config: FileSinkConfig;
   readonly #file: AppendedFile;
   readonly #separator: string;
+  readonly #deletions: Deletions;
+  /** Set by `start`. */
+  #log!: AppendLog;
   #context: SinkContext | null = null;
   /** The columns of the open CSV file, or null if they must be read again. */
   #header: readonly string[] | null = null;
@@ -34,13 +47,22 @@ class FileSinkTask implements SinkTask {
     this.#config = config;
     this.#separator = characterOf(config["csv.separator.char"])!;
     this.#file = new AppendedFile(config.file);
+    this.#deletions = new Deletions(config["behavior.on.null.values"], "write (a line with null) or ignore");
   }
 
   start(context: SinkContext): void {
     this.#context = context;
+    this.#log = new AppendLog(this.#config.file, context.connector, (message) => context.log("warn", message));
   }
 
-  async put(records: readonly SinkRecord[]): Promise<void> {
+  open(partitions: readonly TopicPartition[]): void {
+    this.#deletions.forget(partitions);
+  }
+
+  async put(given: readonly SinkRecord[]): Promise<void> {
+    this.#deletions.observe(given);
+    const unwritten = await this.#onFile(() => this.#log.unwritten(given));
+    const records = unwritten.filter((record) => !this.#deletions.isOmitted(record));
     if (records.length === 0) return;
     const { isEmpty, isOther } = await this.#onFile(() => this.#file.prepare());
     const known = isEmpty || isOther ? null : this.#header;
@@ -51,17 +73,26 @@ class FileSinkTask implements SinkTask {
     if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#separator));
     for (const record of records) {
       try {
+        // Without a key, a null value deletes nothing.
+        if (record.key.value !== null) this.#deletions.check(record);
+        else if (record.value.value === null) rejectTruncate(record);
         lines.push(this.#line(record.value, columns));
       } catch (error) {
         await this.#context!.report(record, error as Error);
       }
     }
-    if (lines.length > 0) await this.#onFile(() => this.#file.append(joined(lines)));
+    const offsets = unwritten.map(({ original }) => original);
+    if (lines.length > 0) await this.#onFile(() => this.#log.append(this.#file, offsets, joined(lines)));
     this.#header = columns;
   }
 
-  async commit(): Promise<void> {
+  async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
     await this.#onFile(() => this.#file.sync());
+    return this.#deletions.committable(offsets);
+  }
+
+  async committed(offsets: readonly TopicOffset[]): Promise<void> {
+    await this.#onFile(() => this.#log.committed(offsets));
   }
 
   stop(): Promise<void> {
@@ -104,8 +135,8 @@ class FileSinkTask implements SinkTask {
   }
 }
 
-function joined(lines: readonly (string | Uint8Array)[]): string | Uint8Array {
-  if (lines.every((line) => typeof line === "string")) return `${lines.join("\n")}\n`;
+function joined(lines: readonly (string | Uint8Array)[]): Uint8Array {
+  if (lines.every((line) => typeof line === "string")) return Buffer.from(`${lines.join("\n")}\n`);
   return Buffer.concat(lines.flatMap((line) => [typeof line === "string" ? Buffer.from(line) : line, LINE_BREAK]));
 }
 
@@ -132,6 +163,7 @@ export const fileSink = defineSink({
       check: (value) =>
         (characterOf(value) ?? '"') === '"' ? "must be one character or its code (9 for a tab)" : null,
     },
+    "behavior.on.null.values": NULL_VALUES_SETTING,
     "csv.columns": {
       type: "list",
       doc: "The columns of a new file; by default the fields of the first record.",

@@ -6,6 +6,7 @@ import { basename } from "node:path";
 import { RE2JS } from "re2js";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
+import { isAppendLog } from "./append-log.ts";
 import { FileFormat } from "./file-format.ts";
 import { type FilePosition, filePositionOf, isFromEarlierRelease } from "./file-position.ts";
 import {
@@ -248,7 +249,8 @@ class FileSourceTask implements SourceTask {
 
   async #find(): Promise<FoundFile[]> {
     const { file, "input.path": directory } = this.#config;
-    if (directory !== null) return await findFiles(directory, (name) => this.#accepts(name) && !isCompressed(name));
+    if (directory !== null)
+      return await findFiles(directory, (name) => this.#accepts(name) && !isCompressed(name) && !isAppendLog(name));
     return await findWithRotated(file!, async ({ inode }) => {
       if (this.#sources.has(inode)) return true;
       if (this.#ignored.has(inode)) return false;

@@ -278,6 +278,7 @@ test("IO6 formulas in cells are escaped, and rows must fit the columns", async (
   const sink = await startSink(fileSink, { file: path("out.csv"), format: "csv" });
   const row = (value: Record<string, string | number | null>) => ({ value: { value } });
   await sink.put([row({ a: "=1+1", b: -5 }), row({ a: "-5", b: null }), row({ a: 'x,"y"', b: "" }), row({ c: 1 })]);
+  await sink.commit();
   await sink.stop();
   expect(readFileSync(path("out.csv"), "utf8")).toBe('a,b\n\'=1+1,-5\n-5,\n"x,""y""",""\n');
   expect(sink.reported[0]?.error.message).toContain("the field c is not one of the columns a, b");

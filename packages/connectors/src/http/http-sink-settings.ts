@@ -45,8 +45,9 @@ export const HTTP_SINK_SETTINGS = {
   },
   "behavior.on.null.values": {
     type: "string",
-    doc: "A record without a value is ignored, sent as DELETE, or an error.",
-    default: "ignore",
+    doc: "A tombstone is ignored, sent as DELETE, or an error. Unset: an error, unless it follows its delete event.",
+    default: null,
+    earlierDefault: "ignore",
     oneOf: ["ignore", "delete", "fail"],
   },
   "batching.enabled": {

@@ -1,7 +1,8 @@
 /** Sends each record, or a batch of records, as an HTTP request to a webhook or an API. */
 import { createHash } from "node:crypto";
-import type { SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
+import type { SinkContext, SinkRecord, SinkTask, TopicOffset, TopicPartition } from "@vitrine/connect/plugin";
 import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
+import { Deletions, rejectTruncate } from "../deletions.ts";
 import { exactBytes, exactValue } from "../exact-bytes.ts";
 import { jsonWithDecimals } from "../numeric-decimals.ts";
 import { fillAddress } from "./address-template.ts";
@@ -26,6 +27,7 @@ const idOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
 class HttpSinkTask implements SinkTask {
   readonly #config: HttpSinkConfig;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #deletions: Deletions;
   #context: SinkContext | null = null;
   #tokens: AccessTokens | null = null;
   /** The next offset of each partition: records that were accepted before a failure are not retried with the rest. */
@@ -33,6 +35,7 @@ class HttpSinkTask implements SinkTask {
 
   constructor(config: HttpSinkConfig) {
     this.#config = config;
+    this.#deletions = new Deletions(config["behavior.on.null.values"], "delete (with ${key} in http.url) or ignore");
     const isStatic = (config["http.authorization.type"] ?? "static") === "static";
     const given = headersOf(config["http.headers.additional"], isStatic ? config["http.headers.authorization"] : null);
     const all = Object.entries({ "Content-Type": config["http.headers.content.type"], ...given });
@@ -49,10 +52,12 @@ class HttpSinkTask implements SinkTask {
 
   open(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#sent.delete(idOf(partition));
+    this.#deletions.forget(partitions);
   }
 
   /** Partitions are sent concurrently, each in order. */
   async put(records: readonly SinkRecord[]): Promise<void> {
+    this.#deletions.observe(records);
     const unsent = records.filter(({ original }) => original.offset >= (this.#sent.get(idOf(original)) ?? 0));
     const partitions = Map.groupBy(unsent, ({ original }) => idOf(original));
     const results = await Promise.allSettled(
@@ -63,18 +68,21 @@ class HttpSinkTask implements SinkTask {
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
+  commit(offsets: readonly TopicOffset[]): readonly TopicOffset[] {
+    return this.#deletions.committable(offsets);
+  }
+
   /** The records of a batch share their URL. One without a value is left out, or is alone if it is an error (IO33). */
   *#batchesOf(records: readonly SinkRecord[]): Iterable<readonly SinkRecord[]> {
     const config = this.#config;
     const size = config["batching.enabled"] ? config["batch.max.size"] : 1;
-    const ignoresNull = config["behavior.on.null.values"] === "ignore";
     const isByTopic = config["http.url"].includes("${topic}");
-    const isNull = ({ value }: SinkRecord) => value.value === null;
+    const isAlone = (record: SinkRecord) => record.value.value === null && !this.#deletions.isOmitted(record);
     const joins = (first: SinkRecord, next: SinkRecord) =>
-      (ignoresNull || !(isNull(first) || isNull(next))) && (!isByTopic || first.topic === next.topic);
+      !isAlone(first) && !isAlone(next) && (!isByTopic || first.topic === next.topic);
     for (let from = 0, until = 1; from < records.length; from = until++) {
       while (until < records.length && until - from < size && joins(records[from]!, records[until]!)) until++;
-      const batch = records.slice(from, until).filter((record) => !(ignoresNull && isNull(record)));
+      const batch = records.slice(from, until).filter((record) => !this.#deletions.isOmitted(record));
       if (batch.length > 0) yield batch;
     }
   }
@@ -116,8 +124,8 @@ class HttpSinkTask implements SinkTask {
     const config = this.#config;
     const { topic, key, value } = batch[0]!;
     const isNull = value.value === null;
-    if (isNull && (config["behavior.on.null.values"] === "fail" || config["batching.enabled"]))
-      throw new Error(`the record has no value, and behavior.on.null.values=${config["behavior.on.null.values"]}`);
+    this.#deletions.check(batch[0]!);
+    if (config["http.url"].includes("${key}")) rejectTruncate(batch[0]!);
     const url = fillAddress(config["http.url"], (name) => {
       if (name === "topic") return topic;
       return key.value === null ? "" : exactValue(key);

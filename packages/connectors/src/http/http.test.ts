@@ -225,7 +225,8 @@ test("IO32 server errors are retriable, except for unsupported operations", asyn
 
 test("IO33 records can be batched, and a tombstone can be sent as DELETE", async () => {
   const brackets = { "batch.prefix": "[", "batch.separator": ",", "batch.suffix": "]", "batch.max.size": "2" };
-  const batched = await startSink(httpSink, { "http.url": server.url, "batching.enabled": "true", ...brackets });
+  const batches = { "batching.enabled": "true", "behavior.on.null.values": "ignore", ...brackets };
+  const batched = await startSink(httpSink, { "http.url": server.url, ...batches });
   await batched.put([1, null, 2, 3].map((value) => ({ value: { value } })));
   expect(server.calls.map(({ body }) => body)).toEqual(["[1]", "[2,3]"]);
   await batched.stop();

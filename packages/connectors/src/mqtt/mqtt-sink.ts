@@ -1,6 +1,15 @@
 /** Publishes records as messages to an MQTT broker. */
-import type { ConfigOf, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type {
+  ConfigOf,
+  SettingDefs,
+  SinkContext,
+  SinkRecord,
+  SinkTask,
+  TopicOffset,
+  TopicPartition,
+} from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
+import { Deletions, NULL_VALUES_SETTING, rejectTruncate } from "../deletions.ts";
 import { exactBytes, textOrBytes } from "../exact-bytes.ts";
 import { DECIMAL_FORMAT } from "../numeric-decimals.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
@@ -28,6 +37,7 @@ const CONFIG = {
     min: 0,
     max: 2,
   },
+  "behavior.on.null.values": NULL_VALUES_SETTING,
   "mqtt.retained.enabled": {
     type: "boolean",
     doc: "The broker retains the last message of each topic for later subscribers.",
@@ -40,11 +50,17 @@ type Config = ConfigOf<typeof CONFIG>;
 
 class MqttSinkTask implements SinkTask {
   readonly #config: Config;
+  readonly #deletions: Deletions;
+  readonly #isByKey: boolean;
   #context: SinkContext | null = null;
   #connection: MqttConnection | null = null;
 
   constructor(config: Config) {
     this.#config = config;
+    this.#isByKey = config["mqtt.topic"].includes("${key}");
+    // An empty message in the key's own topic is MQTT's tombstone.
+    const behavior = config["behavior.on.null.values"] ?? (this.#isByKey ? "write" : null);
+    this.#deletions = new Deletions(behavior, "write (an empty message) or ignore, or put ${key} into mqtt.topic");
   }
 
   /** Connects at once, so that an unreachable broker shows in the status before the first record. */
@@ -56,13 +72,22 @@ class MqttSinkTask implements SinkTask {
     });
   }
 
+  open(partitions: readonly TopicPartition[]): void {
+    this.#deletions.forget(partitions);
+  }
+
   async put(records: readonly SinkRecord[]): Promise<void> {
     const qos = this.#config["mqtt.qos"] as 0 | 1 | 2;
     const retain = this.#config["mqtt.retained.enabled"];
     const messages: { readonly topic: string; readonly payload: Buffer }[] = [];
     const rejected: { readonly record: SinkRecord; readonly error: Error }[] = [];
+    this.#deletions.observe(records);
     for (const record of records) {
+      if (this.#deletions.isOmitted(record)) continue;
       try {
+        if (this.#isByKey || record.value.value === null) rejectTruncate(record);
+        // Without a key, a null value deletes nothing.
+        if (record.key.value !== null) this.#deletions.check(record);
         const payload = exactBytes(record.value, this.#config["decimal.format"]);
         messages.push({ topic: topicOf(this.#config["mqtt.topic"], record), payload });
       } catch (error) {
@@ -78,6 +103,10 @@ class MqttSinkTask implements SinkTask {
       });
     // Reported last, so that a retry of the batch does not report them twice.
     for (const { record, error } of rejected) await this.#context!.report(record, error);
+  }
+
+  commit(offsets: readonly TopicOffset[]): readonly TopicOffset[] {
+    return this.#deletions.committable(offsets);
   }
 
   async stop(): Promise<void> {

@@ -2,6 +2,7 @@
 import { startSink, startSource } from "@vitrine/connect/testing";
 import type { Packet } from "mqtt-packet";
 import { expect, test, vi } from "vitest";
+import { DELETE_EVENT, TOMBSTONE, TRUNCATE_EVENT, UNWRAPPED_TRUNCATE } from "../../test/deletion-records.ts";
 import { startBroker } from "../../test/mqtt-broker.ts";
 import { mqttSink } from "./mqtt-sink.ts";
 import { mqttSource } from "./mqtt-source.ts";
@@ -120,4 +121,20 @@ test("filters match as a regular expression does, and the list of a topic's filt
     expect(filters.filter((filter) => matchesFilter(`$share/group/${filter}`, topic))).toEqual(expected);
     expect(new Set(filtersMatching(topic))).toEqual(new Set(expected));
   }
+});
+
+test.each([
+  ["rows/${key}", ["event", "empty", "empty"], [3, 4]],
+  ["rows", ["event", "event"], [2, 4]],
+])("IO9 the topic %s gets %j for deletes and truncates", async (topic, expected, rejected) => {
+  const payloads: string[] = [];
+  await using broker = await startBroker((packet, send) => {
+    if (packet.cmd !== "publish") return;
+    payloads.push(packet.payload.length === 0 ? "empty" : "event");
+    send({ cmd: "puback", messageId: packet.messageId! });
+  });
+  const sink = await startSink(mqttSink, { "mqtt.server.uri": broker.url, "mqtt.topic": topic });
+  await sink.put([DELETE_EVENT, TOMBSTONE, TOMBSTONE, TRUNCATE_EVENT, UNWRAPPED_TRUNCATE]);
+  await sink.stop();
+  expect([payloads, sink.reported.map(({ record }) => record.original.offset)]).toEqual([expected, rejected]);
 });

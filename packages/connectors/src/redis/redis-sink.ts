@@ -1,6 +1,16 @@
 /** Writes records to Redis as strings, hashes, stream entries, list or set members, or messages. */
-import type { ConfigOf, SchemaAndValue, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type {
+  ConfigOf,
+  SchemaAndValue,
+  SettingDefs,
+  SinkContext,
+  SinkRecord,
+  SinkTask,
+  TopicOffset,
+  TopicPartition,
+} from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
+import { Deletions, rejectTruncate } from "../deletions.ts";
 import { exactBytes, memberOf } from "../exact-bytes.ts";
 import { DECIMAL_FORMAT, type DecimalFormat } from "../numeric-decimals.ts";
 import {
@@ -48,6 +58,14 @@ const CONFIG = {
     importance: "low",
   },
   "decimal.format": DECIMAL_FORMAT,
+  "behavior.on.null.values": {
+    type: "string",
+    doc: "Except for SET and HSET, a tombstone is ignored, or is an error. Unset: an error, unless it follows its delete event.",
+    default: null,
+    earlierDefault: "ignore",
+    oneOf: ["ignore", "fail"],
+    importance: "low",
+  },
   "redis.type": {
     type: "string",
     doc: "Replaces redis.command.",
@@ -74,11 +92,15 @@ interface Write {
 
 class RedisSinkTask implements SinkTask {
   readonly #config: Config;
+  readonly #deletions: Deletions;
+  readonly #isByKey: boolean;
   #context: SinkContext | null = null;
   #client: RedisClient | null = null;
 
   constructor(config: Config) {
     this.#config = config;
+    this.#isByKey = ["SET", "HSET"].includes(commandNameOf(config));
+    this.#deletions = new Deletions(config["behavior.on.null.values"], "ignore, or use redis.command=SET or HSET");
   }
 
   /** Connects at once, so that an unreachable server shows in the status before the first record. */
@@ -90,11 +112,19 @@ class RedisSinkTask implements SinkTask {
     });
   }
 
+  open(partitions: readonly TopicPartition[]): void {
+    this.#deletions.forget(partitions);
+  }
+
   async put(records: readonly SinkRecord[]): Promise<void> {
     const writes: Write[] = [];
     const rejected: { readonly record: SinkRecord; readonly error: Error }[] = [];
+    if (!this.#isByKey) this.#deletions.observe(records);
     for (const record of records) {
       try {
+        if (this.#isByKey) rejectTruncate(record);
+        else if (this.#deletions.isOmitted(record)) continue;
+        else this.#deletions.check(record);
         writes.push({ record, commands: commandsOf(record, this.#config) });
       } catch (error) {
         rejected.push({ record, error: error as Error });
@@ -116,6 +146,10 @@ class RedisSinkTask implements SinkTask {
     }
     // Reported last, so that a retry of the batch does not report them twice.
     for (const { record, error } of rejected) await this.#context!.report(record, error);
+  }
+
+  commit(offsets: readonly TopicOffset[]): readonly TopicOffset[] {
+    return this.#deletions.committable(offsets);
   }
 
   stop(): void {
@@ -156,7 +190,6 @@ function commandsOf({ topic, key, value: data }: SinkRecord, config: Config): re
   const ttlS = name === "PUBLISH" ? -1 : config["redis.key.ttl"];
   const expiry = (target: string | Buffer) => (ttlS > 0 ? [["EXPIRE", target, String(ttlS)]] : []);
   if (name !== "SET" && name !== "HSET") {
-    if (value === null) return [];
     if (name !== "XADD") return [[name, base, bytesOf(data)], ...expiry(base)];
     const fields = isMembers(value) ? fieldsOf(data, decimals) : [bytesOf(key), bytesOf(data)];
     if (fields.length === 0)

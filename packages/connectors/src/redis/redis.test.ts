@@ -5,6 +5,7 @@
 import { startSink, startSource } from "@vitrine/connect/testing";
 import { expect, test } from "vitest";
 import { seededDraws } from "../../../connect/test/uneven-logs.ts";
+import { DELETE_EVENT, TOMBSTONE, TRUNCATE_EVENT, UNWRAPPED_TRUNCATE } from "../../test/deletion-records.ts";
 import { type Reply, startRedisServer } from "../../test/redis-server.ts";
 import { redisSink } from "./redis-sink.ts";
 import { redisSource } from "./redis-source.ts";
@@ -25,15 +26,16 @@ test.each<[Record<string, string>, string[], number[]]>([
     [1],
   ],
   [{ "redis.key": "${topic}x", "redis.keyspace": "b" }, [`SET b:ann ${ANN}`, "SET b:7 text", "DEL b:bob"], []],
-  [{ "redis.command": "XADD" }, ["XADD users * age 31 city Oslo", "XADD notes * 7 text"], []],
-  [{ "redis.type": "LIST" }, [`LPUSH users ${ANN}`, "LPUSH notes text"], []],
+  [{ "redis.command": "XADD" }, ["XADD users * age 31 city Oslo", "XADD notes * 7 text"], [2]],
+  [{ "redis.type": "LIST" }, [`LPUSH users ${ANN}`, "LPUSH notes text"], [2]],
+  [{ "redis.type": "LIST", "vitrine.defaults": "0.6" }, [`LPUSH users ${ANN}`, "LPUSH notes text"], []],
   [
     { "redis.type": "LIST", "redis.push.direction": "RIGHT", "redis.key": "all", "redis.key.ttl": "9" },
     [`RPUSH all ${ANN}`, "EXPIRE all 9", "RPUSH all text", "EXPIRE all 9"],
-    [],
+    [2],
   ],
-  [{ "redis.command": "PUBLISH", "redis.key.ttl": "9" }, [`PUBLISH users ${ANN}`, "PUBLISH notes text"], []],
-  [{ "redis.command": "SADD" }, [`SADD users ${ANN}`, "SADD notes text"], [1]],
+  [{ "redis.command": "PUBLISH", "redis.key.ttl": "9" }, [`PUBLISH users ${ANN}`, "PUBLISH notes text"], [2]],
+  [{ "redis.command": "SADD" }, [`SADD users ${ANN}`, "SADD notes text"], [2, 1]],
 ])("the sink with %j sends the documented commands", async (settings, expected, rejected) => {
   const commands: string[] = [];
   using server = await startRedisServer((command) => {
@@ -46,6 +48,22 @@ test.each<[Record<string, string>, string[], number[]]>([
   await sink.stop();
   expect(commands).toEqual(["AUTH ann@shop secret", "SELECT 3", ...expected]);
   expect(sink.reported.map(({ record }) => record.topic)).toEqual(rejected.map((at) => RECORDS[at]!.topic));
+});
+
+test.each([
+  ["SET", ["SET", "DEL"], [2, 3]],
+  ["RPUSH", ["RPUSH", "RPUSH"], [3]],
+])("IO9 %s sends %j for a delete and its tombstone, and for truncates", async (command, expected, rejected) => {
+  const names: unknown[] = [];
+  using server = await startRedisServer(([name]) => (names.push(name), "OK"));
+  const sink = await startSink(redisSink, {
+    "redis.uri": `redis://127.0.0.1:${server.port}`,
+    "redis.command": command,
+  });
+  await sink.put([DELETE_EVENT, TOMBSTONE, TRUNCATE_EVENT, UNWRAPPED_TRUNCATE]);
+  await sink.stop();
+  expect([names, sink.reported.map(({ record }) => record.original.offset)]).toEqual([expected, rejected]);
+  expect(sink.reported[0]!.error.message).toContain("all rows of public.orders");
 });
 
 test.each([

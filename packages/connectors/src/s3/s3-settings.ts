@@ -111,8 +111,9 @@ export const S3_SETTINGS = {
   },
   "behavior.on.null.values": {
     type: "string",
-    doc: "A record without a value is ignored, or is an error.",
-    default: "ignore",
+    doc: "A tombstone is ignored, or is an error. Unset: an error, unless it follows its delete event.",
+    default: null,
+    earlierDefault: "ignore",
     oneOf: ["ignore", "fail"],
     importance: "low",
   },

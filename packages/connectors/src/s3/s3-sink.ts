@@ -8,6 +8,7 @@ import type {
   TopicPartition,
 } from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
+import { Deletions } from "../deletions.ts";
 import { type Target, writeBatches } from "./batch-writer.ts";
 import { byteArrayFormat, jsonFormat } from "./object-format.ts";
 import { checkPrefix, prefixOf } from "./object-names.ts";
@@ -32,6 +33,7 @@ async function loadFormat({ config, store, warn }: Omit<Target, "format">): Prom
 class S3SinkTask implements SinkTask {
   readonly #config: S3Config;
   readonly #partitioner: Partitioner;
+  readonly #deletions: Deletions;
   readonly #buffers = new Map<string, PartitionBuffer>();
   #target: Target | null = null;
   #context: SinkContext | null = null;
@@ -41,6 +43,10 @@ class S3SinkTask implements SinkTask {
   constructor(config: S3Config) {
     this.#config = config;
     this.#partitioner = partitionerOf(config);
+    this.#deletions = new Deletions(
+      config["behavior.on.null.values"],
+      "ignore, or store deletes as rows with delete.tombstone.handling.mode=rewrite in ExtractNewRecordState",
+    );
   }
 
   async start(context: SinkContext): Promise<void> {
@@ -54,6 +60,7 @@ class S3SinkTask implements SinkTask {
 
   open(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#buffers.delete(idOf(partition));
+    this.#deletions.forget(partitions);
   }
 
   /**
@@ -70,13 +77,12 @@ class S3SinkTask implements SinkTask {
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     const arrivedMs = performance.now();
+    this.#deletions.observe(records);
     for (const record of records) {
       const buffer = this.#bufferOf(record.original);
       if (record.original.offset < buffer.next) continue;
       try {
-        if (record.value.value !== null) buffer.add(this.#prepare(record, arrivedMs));
-        else if (this.#config["behavior.on.null.values"] === "fail")
-          throw new Error("the record has no value, and behavior.on.null.values=fail");
+        if (!this.#deletions.isOmitted(record)) buffer.add(this.#prepare(record, arrivedMs));
       } catch (error) {
         await this.#context!.report(record, error as Error);
       }
@@ -87,7 +93,7 @@ class S3SinkTask implements SinkTask {
 
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
     await this.#write();
-    return offsets.map((at) => ({
+    return this.#deletions.committable(offsets).map((at) => ({
       ...at,
       offset: Math.min(at.offset, this.#buffers.get(idOf(at))?.first?.original.offset ?? at.offset),
     }));
@@ -109,6 +115,7 @@ class S3SinkTask implements SinkTask {
   }
 
   #prepare(record: SinkRecord, arrivedMs: number): Buffered {
+    this.#deletions.check(record);
     const { topic, original, timestampMs } = record;
     const { folder, timeMs, period } = this.#partitioner(record);
     const prefix = prefixOf(this.#config, topic, folder);

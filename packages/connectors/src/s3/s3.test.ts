@@ -6,6 +6,7 @@ import { startSink } from "@vitrine/connect/testing";
 import * as fc from "fast-check";
 import { parquetReadObjects, snappyUncompress } from "hyparquet";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { DELETE_EVENT, TOMBSTONE, TRUNCATE_EVENT, UNWRAPPED_TRUNCATE } from "../../test/deletion-records.ts";
 import { documented } from "../../test/documented.ts";
 import { S3Server } from "../../test/s3-server.ts";
 import { LONG_FRACTION, PRICE, RATE, TYPED_JSON, TYPED_ROW } from "../../test/typed-row.ts";
@@ -48,6 +49,20 @@ test("IO80 offsets are committed up to the last object, and a second run writes 
   await again.stop();
   expect(texts()).toEqual(first);
 });
+
+test.each([
+  ["0.7", [2, 3]],
+  ["0.6", []],
+])(
+  "IO9 with the defaults of %s, delete and truncate events are stored, and %j rejected",
+  async (defaults, rejected) => {
+    const sink = await start({ ...lines, "vitrine.defaults": defaults });
+    await sink.put([DELETE_EVENT, TOMBSTONE, TOMBSTONE, UNWRAPPED_TRUNCATE, TRUNCATE_EVENT]);
+    await sink.stop();
+    expect(bodies().map(String)).toEqual([expect.stringMatching(/"op":"d".*\n.*"op":"t"/)]);
+    expect(sink.reported.map(({ record }) => record.original.offset)).toEqual(rejected);
+  },
+);
 
 test("IO80 a failed write is retried without duplicates", async () => {
   const sink = await start(lines);
