@@ -7,12 +7,14 @@ import { connection } from "./live/connection.ts";
 import { applyPreferences } from "./prefs/preferences.ts";
 import { queryClient } from "./rest/query-client.ts";
 import { router } from "./routes.tsx";
+import { watchRepeatedInput } from "./ui/repeated-input.ts";
 import "@fontsource-variable/inter/wght.css";
 import "./ui/theme.css";
 
 const SignInPage = lazy(() => import("./features/account/sign-in-page.tsx"));
 
 applyPreferences(document.documentElement);
+watchRepeatedInput(window);
 // Not a top-level await: the lazy chunks that it waits for import this one.
 void refreshSession().then(() => {
   const { security } = sessionStore.getState();

@@ -13,6 +13,9 @@ export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessio
 /** The REST client for pages. In a historical view, it reads at that time and rejects writes. */
 export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
 
+/** Only for `useAction`, which hands it to an action's request. */
+export const actionHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
+
 /** The routes that accept `at`. */
 const historicalRoutes = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?)(\?|$)/;
 

@@ -1,11 +1,14 @@
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
-import { type FormEvent, type ReactNode, useId } from "react";
+import { type FormEvent, type MouseEvent, type ReactNode, useEffect, useId } from "react";
 import { useDenial } from "../access/use-access.ts";
+import type { ActionStatus } from "../rest/use-action.ts";
 import { InCluster } from "../shell/cluster-name.tsx";
+import { ActionNotices } from "./action-notices.tsx";
 import { Button, type ButtonProps } from "./button.tsx";
 import { classNames } from "./class-names.ts";
 import { ModalContent } from "./modal-content.tsx";
+import { ignoreRepeats } from "./repeated-input.ts";
 
 interface DialogProps {
   onClose: () => void;
@@ -14,17 +17,25 @@ interface DialogProps {
   description?: ReactNode;
   children: ReactNode;
   footer?: ReactNode;
+  /** The dialog shows its errors, and a `FormDialog` cannot be submitted while it is blocked. */
+  action?: ActionStatus | undefined;
   width?: "normal" | "wide";
   testId?: string;
 }
 
 /** A modal dialog for changes, which names the cluster. Escape or a click outside closes it and restores the focus. */
-export function Dialog({ onClose, title, description, children, footer, width = "normal", testId }: DialogProps) {
+export function Dialog({ onClose, title, description, children, footer, action, width, testId }: DialogProps) {
+  useEffect(ignoreRepeats, []);
   return (
     <Radix.Root open onOpenChange={(next) => !next && onClose()}>
       <Radix.Portal>
-        <Radix.Overlay data-testid="scrim" className="fixed inset-0 z-40 bg-[var(--scrim)]" />
+        <Radix.Overlay
+          data-testid="scrim"
+          onClick={onSingleClick(onClose)}
+          className="fixed inset-0 z-40 bg-[var(--scrim)]"
+        />
         <ModalContent
+          onPointerDownOutside={stayOpen}
           data-testid={testId}
           {...(description === undefined ? { "aria-describedby": undefined } : {})}
           className={classNames(
@@ -36,6 +47,7 @@ export function Dialog({ onClose, title, description, children, footer, width = 
           <div className="flex min-h-0 flex-1 flex-col gap-4 overflow-y-auto px-5 py-4">
             <InCluster />
             {children}
+            {action && <ActionNotices action={action} />}
           </div>
           {footer !== undefined && (
             <footer className="flex flex-wrap items-center justify-end gap-2 border-t border-line px-5 py-3">
@@ -49,12 +61,22 @@ export function Dialog({ onClose, title, description, children, footer, width = 
 }
 
 /** A side panel with the details of one item. */
-export function Drawer({ onClose, title, description, children, testId }: Omit<DialogProps, "footer" | "width">) {
+export function Drawer({
+  onClose,
+  title,
+  description,
+  children,
+  testId,
+}: Omit<DialogProps, "footer" | "action" | "width">) {
   return (
     <Radix.Root open onOpenChange={(next) => !next && onClose()}>
       <Radix.Portal>
-        <Radix.Overlay className="fixed inset-0 z-40 bg-[var(--scrim)] sm:bg-transparent" />
+        <Radix.Overlay
+          onClick={onSingleClick(onClose)}
+          className="fixed inset-0 z-40 bg-[var(--scrim)] sm:bg-transparent"
+        />
         <ModalContent
+          onPointerDownOutside={stayOpen}
           data-testid={testId}
           {...(description === undefined ? { "aria-describedby": undefined } : {})}
           className="fixed inset-y-0 right-0 z-40 flex w-full max-w-xl flex-col border-l border-line bg-surface shadow-[var(--shadow-lg)] motion-safe:animate-[slide-in_160ms_ease-out]"
@@ -65,6 +87,19 @@ export function Drawer({ onClose, title, description, children, testId }: Omit<D
       </Radix.Portal>
     </Radix.Root>
   );
+}
+
+/** Radix closes a modal at any press outside it, even at the second of the double click that opened it. */
+function stayOpen(event: Event): void {
+  event.preventDefault();
+}
+
+function onSingleClick(close: () => void) {
+  return (event: MouseEvent) => {
+    // React passes events from a portal to its parents, such as the row that opened the modal.
+    event.stopPropagation();
+    if (event.detail <= 1) close();
+  };
 }
 
 /** The usual footer of a dialog. The confirm button receives the remaining props. */
@@ -88,12 +123,24 @@ interface FormDialogProps extends Omit<DialogProps, "footer"> {
 export function FormDialog({ submit, onSubmit, noValidate, children, ...dialog }: FormDialogProps) {
   const formId = useId();
   const denial = useDenial(submit.requires);
+  const disabledReason = submit.disabledReason || dialog.action?.blockedReason;
   const handleSubmit = (event: FormEvent) => {
     event.preventDefault();
-    if (!submit.disabledReason && denial === null) onSubmit();
+    if (!disabledReason && denial === null) onSubmit();
   };
   return (
-    <Dialog {...dialog} footer={<CancelOrConfirm onCancel={dialog.onClose} type="submit" form={formId} {...submit} />}>
+    <Dialog
+      {...dialog}
+      footer={
+        <CancelOrConfirm
+          onCancel={dialog.onClose}
+          type="submit"
+          form={formId}
+          {...submit}
+          disabledReason={disabledReason}
+        />
+      }
+    >
       <form id={formId} onSubmit={handleSubmit} className="flex flex-col gap-4" noValidate={noValidate}>
         {children}
       </form>

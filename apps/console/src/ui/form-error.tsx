@@ -1,7 +1,7 @@
 import { explain } from "../rest/problem-error.ts";
 import { Notice } from "./notice.tsx";
 
-function reveal(element: HTMLElement | null): void {
+export function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: "nearest" });
 }
 

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { useState } from "react";
+import type { Action } from "../rest/use-action.ts";
 import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
 import { ShellCommands } from "./shell-commands.tsx";
@@ -14,7 +15,8 @@ interface TypedConfirmDialogProps {
   confirm: string;
   /** Disables the confirm button with this reason, regardless of the input. */
   blocked?: string | null;
-  mutation: { readonly isPending: boolean; mutate: () => void };
+  action?: Action;
+  mutation?: { readonly isPending: boolean; mutate: () => void };
   /** The equivalent curl command. */
   command: string;
   /** The equivalent Kafka CLI command. */
@@ -36,6 +38,7 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
     description,
     confirm,
     blocked = null,
+    action,
     mutation,
     command,
     testId,
@@ -45,9 +48,9 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
   const [typed, setTyped] = useState("");
   const reason =
     blocked ??
-    (typed !== name
+    (typed.trim() !== name
       ? `Type the name of the ${noun} first.`
-      : mutation.isPending
+      : mutation?.isPending
         ? "The request is in progress."
         : null);
   return (
@@ -57,7 +60,8 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       description={description}
       testId={`${testId}-dialog`}
       submit={{ children: confirm, tone: "danger", disabledReason: reason, "data-testid": `${testId}-confirm` }}
-      onSubmit={() => mutation.mutate()}
+      action={action}
+      onSubmit={() => (action ? action.run() : mutation?.mutate())}
     >
       {children}
       <InputField

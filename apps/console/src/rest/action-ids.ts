@@ -1,0 +1,39 @@
+/**
+ * Every action of the console that changes something. `useAction` takes only these ids, and `e2e/fixtures/actions/`
+ * does not compile without a scenario for each.
+ */
+export type ActionId = ClusterActionId | ServiceActionId | PracticeActionId;
+
+/** Topics, groups, brokers and the cluster. */
+export type ClusterActionId =
+  | "topic.create"
+  | "topic.delete"
+  | "topic.configure"
+  | "topic.add-partitions"
+  | "topic.delete-records"
+  | "topics.bulk"
+  | "records.produce"
+  | "records.resend"
+  | "records.import"
+  | "group.reset"
+  | "group.skip"
+  | "group.delete"
+  | "transaction.abort"
+  | "node.control"
+  | "broker.add"
+  | "broker.move"
+  | "broker.cancel-drain"
+  | "reassignment.start"
+  | "reassignment.cancel"
+  | "leaders.elect"
+  | "cluster.label"
+  | "problem.dismiss"
+  | "fault.add"
+  | "fault.outage"
+  | "fault.remove";
+
+/** Connect, queues, schemas, SQL, security and the demo. */
+export type ServiceActionId = never;
+
+/** The lab, and the controls of the partition view. */
+export type PracticeActionId = never;

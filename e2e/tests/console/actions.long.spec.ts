@@ -1,0 +1,11 @@
+/** Every action of the console does what it said it would, once, now or never. */
+import type { ActionId } from "../../../apps/console/src/rest/action-ids.ts";
+import { checkAction } from "../../fixtures/actions/check-action.ts";
+import { practiceScenarios } from "../../fixtures/actions/practice-scenarios.ts";
+import type { Scenario } from "../../fixtures/actions/scenario.ts";
+import { serviceScenarios } from "../../fixtures/actions/service-scenarios.ts";
+import { test } from "../../fixtures/browser/browser-cluster.ts";
+
+const scenarios: Partial<Record<ActionId, Scenario>> = { ...serviceScenarios, ...practiceScenarios };
+
+for (const [id, scenario] of Object.entries(scenarios)) test(id, ({ ui }) => checkAction(ui, id, scenario));
