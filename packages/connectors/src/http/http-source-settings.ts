@@ -97,6 +97,13 @@ export const HTTP_SOURCE_SETTINGS = {
     importance: "low",
   },
   "http.offset.initial": { type: "string", doc: "The value of ${offset} in the first request.", default: "" },
+  "http.offset.overlap.ms": {
+    type: "int",
+    doc: "How late an item may appear below the position: the items of this period are requested again.",
+    default: 300_000,
+    min: 0,
+    importance: "low",
+  },
   "http.response.next.page.pointer": {
     type: "string",
     doc: "JSON pointer to the URL or cursor of the next page, or none. By default Link headers and common URL members are followed.",

@@ -1,7 +1,7 @@
 import { crc32 } from "node:zlib";
 import { startSource, type TestedSource } from "@vitrine/connect/testing";
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { startListServer } from "../../test/list-server.ts";
 import { httpSource } from "./http-source.ts";
 
@@ -15,6 +15,7 @@ const start = (url: string, more: Record<string, string> = {}, offsets: TestedSo
 };
 const ids = async (source: TestedSource, count: number) =>
   (await source.next(count)).map(({ value }) => (value.value as { id: unknown }).id);
+const NO_OVERLAP = { "http.offset.overlap.ms": "0" };
 const json = (value: unknown) => ({ body: JSON.stringify(value) });
 
 test("IO34 a next link to another origin is not requested", async () => {
@@ -43,7 +44,7 @@ test("IO34 with DESC, pages behind the stored position are not requested", async
       from > 2 ? { link: `</a,b>; title="rel=next, x"; rel="prev", <?before=${from - 1}>; rel="last next"` } : {};
     return { headers: link, ...json([{ id: from }, { id: from - 1 }]) };
   });
-  const source = await start(server.url, { "http.response.list.order.direction": "desc" });
+  const source = await start(server.url, { ...NO_OVERLAP, "http.response.list.order.direction": "desc" });
   expect(await ids(source, 6)).toEqual([1, 2, 3, 4, 5, 6]);
   newest = 8;
   server.requests.length = 0;
@@ -100,6 +101,7 @@ test("castorm's named offsets, parameters, body template and Basic authenticatio
     }),
   );
   const source = await start(server.url, {
+    ...NO_OVERLAP,
     "http.request.method": "POST",
     "http.request.params": "q=updated >= ${offset.timestamp} & size=1",
     "http.request.body": '{"after":[${offset.timestamp},"${offset.key}"]}',
@@ -143,6 +145,7 @@ test.each(["asc", "desc"])(
       return { headers, ...json({ items }) };
     });
     const settings = {
+      ...NO_OVERLAP,
       "kafka.topic": "orders",
       "http.request.params": "since=${offset.sequence}&id=${offset.id}",
       "http.offset.initial": "sequence=7, id=none",
@@ -190,7 +193,11 @@ test.each(["asc", "desc"])(
 test.each(["http.request.params", "http.request.body"])("an ETag is not sent once %s has changed", async (setting) => {
   let id = 0;
   await using server = await startListServer(() => ({ headers: { etag: '"same"' }, ...json([{ id: ++id }]) }));
-  const source = await start(server.url, { "http.request.method": "POST", [setting]: "after=${offset}" });
+  const source = await start(server.url, {
+    ...NO_OVERLAP,
+    "http.request.method": "POST",
+    [setting]: "after=${offset}",
+  });
   expect(await ids(source, 2)).toEqual([1, 2]);
   expect(server.requests.map(({ headers }) => headers["if-none-match"])).toEqual([undefined, undefined]);
   await source.stop();
@@ -203,5 +210,65 @@ test.each([
   await using server = await startListServer(() => json([{ id: 1, at: "x".repeat(150) }]));
   const source = await start(server.url, { [setting]: pointer });
   await expect(source.next(1)).rejects.toThrow(message);
+  await source.stop();
+});
+
+test.each([4, Infinity].flatMap((limit) => ["id", "at"].map((field) => ({ field, limit }))))(
+  "IO38 items that appear late are written once, by $field and from a server that returns $limit",
+  async ({ field, limit }) => {
+    const random = seededRandom(field.charCodeAt(0) + Math.min(limit, 9));
+    const list: { id: number; at: string }[] = [];
+    const hidden: typeof list = [];
+    let views = 0;
+    await using server = await startListServer(({ url }) => {
+      const after = url.searchParams.get("after")!;
+      const later = list.filter(({ id, at }) => (field === "id" ? id > Number(after) : at > after));
+      const newestId = Math.max(...(written as number[]));
+      const items = later.toSorted((one, other) => one.id - other.id).slice(0, limit);
+      // An item that was written may change in other fields.
+      return json(
+        items.map((item) => ({ ...item, views: written.includes(item.id) && item.id < newestId - 1 ? views++ : 0 })),
+      );
+    });
+    const written: unknown[] = [];
+    const settings = { "http.response.record.offset.pointer": `/${field}`, "http.response.record.key.pointer": "/id" };
+    const url = `${server.url}/?after=\${offset}`;
+    let source = await start(url, settings);
+    for (let id = 1; id <= 60; id++) {
+      const item = { id, at: new Date(1_700_000_000_000 + (id >> 1) * 1000).toISOString() };
+      (randomBelow(random, 3) === 0 ? hidden : list).push(item);
+      if (randomBelow(random, 3) === 0) list.push(...hidden.splice(randomBelow(random, 3), 1));
+      if (id === 60) list.push(...hidden);
+      else if (randomBelow(random, 3) > 0) continue;
+      written.push(...(await ids(source, list.length - written.length)));
+      if (randomBelow(random, 3) > 0) continue;
+      await source.stop();
+      source = await start(url, settings, source.offsets);
+    }
+    await source.stop();
+    expect(written).not.toEqual(written.toSorted((one, other) => Number(one) - Number(other)));
+    expect(written.toSorted((one, other) => Number(one) - Number(other))).toEqual(
+      Array.from(list.keys(), (at) => at + 1),
+    );
+  },
+);
+
+test("IO38 an overlap that has expired is read once more, and then no longer", async () => {
+  const list = [{ id: 1 }, { id: 3 }];
+  await using server = await startListServer(({ url }) =>
+    json(list.filter(({ id }) => id > Number(url.searchParams.get("after")))),
+  );
+  const source = await start(`${server.url}/?after=\${offset}`);
+  await ids(source, 2);
+  list.push({ id: 2 });
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 3_600_000);
+  onTestFinished(() => clock.mockRestore());
+  expect(await ids(source, 1)).toEqual([2]);
+  list.push({ id: 4 });
+  server.requests.length = 0;
+  expect(await ids(source, 1)).toEqual([4]);
+  list.push({ id: 5 });
+  expect(await ids(source, 1)).toEqual([5]);
+  expect(server.requests.map(({ url }) => url.search)).toEqual(["?after=3", "?after=3"]);
   await source.stop();
 });

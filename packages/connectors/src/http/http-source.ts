@@ -14,16 +14,16 @@ import {
 } from "./http-source-settings.ts";
 import { valueAt } from "./json-pointer.ts";
 import { fetchPage, firstRequest, type ListPage, type ListRequest } from "./list-request.ts";
-import { type ItemBatch, ListTraversal, PageTrail } from "./list-traversal.ts";
-import { BEGINNING, type ListPosition } from "./new-items.ts";
+import { ListTraversal, PageTrail } from "./list-traversal.ts";
+import { compareKeys, isTime, sortKeyOf } from "./marks.ts";
+import { BEGINNING, type ListPosition, type MarkedItem } from "./new-items.ts";
+import { type Bookmark, overlapStart, withoutStepsBefore } from "./overlap.ts";
 
 /** Items of this many full-size responses are held in memory. */
 const HELD_RESPONSES = 4;
 
 /** The source offset. */
 interface Progress extends ListPosition {
-  /** The other named offset fields of the newest item. */
-  readonly values?: Readonly<Record<string, string>>;
   /** Without an offset field: the checksum of the list that was last written completely. */
   readonly sum?: number | null;
 }
@@ -50,6 +50,11 @@ class HttpSourceTask implements SourceTask {
   #current: { readonly first: ListRequest; readonly pages: ListTraversal | Snapshot; count: number } | null = null;
   #ready: SourceRecord[][] = [];
   #nextMs = 0;
+  /** Why the next request is made: the interval has passed, the last one had new items, or it only completes a poll. */
+  #reason: "interval" | "catch-up" | "follow-up" = "interval";
+  /** The reread of the overlap that is in progress: where its next request starts, and when it began (IO38). */
+  #reread: { readonly from: Bookmark; readonly startedMs: number } | null = null;
+  #rereadEndedMs = Number.NEGATIVE_INFINITY;
 
   constructor(config: HttpSourceConfig) {
     this.#config = config;
@@ -76,7 +81,9 @@ class HttpSourceTask implements SourceTask {
     if (signal.aborted) return [];
     // A server that fails is not polled more often than one that works.
     this.#nextMs = performance.now() + intervalMs;
-    const isOverlap = (this.#progress.overlap ?? null) !== null;
+    if (this.#current === null && this.#reread === null) this.#startReread();
+    const { mark } = this.#progress;
+    const { first, pages } = (this.#current ??= this.#begin());
     try {
       do await this.#readPage(signal);
       while (this.#current !== null && this.#ready.length === 0);
@@ -85,10 +92,51 @@ class HttpSourceTask implements SourceTask {
       throw error;
     }
     const catchUpMs = this.#config["http.timer.catchup.interval.millis"];
-    if (this.#current !== null) this.#nextMs = 0;
-    else if (this.#ready.length > 0 && catchUpMs !== null) this.#nextMs = performance.now() + catchUpMs;
-    else if (this.#ready.length === 0 && isOverlap) this.#endOverlap();
+    const hasAdvanced = this.#progress.mark !== mark;
+    const greatest = pages instanceof ListTraversal ? pages.greatest : [];
+    if (this.#current !== null || this.#needsFollowUp(first, greatest, hasAdvanced))
+      [this.#reason, this.#nextMs] = ["follow-up", 0];
+    else if (this.#ready.length > 0 && catchUpMs !== null)
+      [this.#reason, this.#nextMs] = ["catch-up", performance.now() + catchUpMs];
+    else this.#reason = "interval";
     return this.#ready.shift() ?? [];
+  }
+
+  /** While the source catches up, it rereads the overlap only once per interval. */
+  #startReread(): void {
+    const from = overlapStart(this.#progress.steps ?? []);
+    const isOverdue = performance.now() - this.#rereadEndedMs >= this.#config["http.timer.interval.millis"];
+    const isDue = this.#reason === "interval" || (this.#reason === "catch-up" && isOverdue);
+    if (from !== null && isDue && this.#config["http.offset.overlap.ms"] > 0)
+      this.#reread = { from, startedMs: Date.now() };
+  }
+
+  /** A request that began below the position and did not get past it may have been cut off by the server's limit. */
+  #needsFollowUp(made: ListRequest, greatest: readonly MarkedItem[], hasAdvanced: boolean): boolean {
+    if (this.#reread !== null) {
+      this.#continueReread(made, greatest);
+      if (this.#reread !== null || (!hasAdvanced && !isSame(made, this.#firstRequest()))) return true;
+    }
+    if (this.#ready.length > 0) return false;
+    this.#progress = { ...this.#progress, overlap: null };
+    return !isSame(made, this.#firstRequest());
+  }
+
+  /** Continues after the last response, or as in IO35 before its last time, until a response reaches the position. */
+  #continueReread(made: ListRequest, greatest: readonly MarkedItem[]): void {
+    const { from, startedMs } = this.#reread!;
+    const { mark, steps = [] } = this.#progress;
+    const last = greatest.at(-1);
+    const isCut = last !== undefined && compareKeys(last.key, sortKeyOf(mark!)) < 0;
+    const next = (isCut ? greatest.slice(isTime(last.key) ? -2 : -1) : []).find(
+      ({ key }) => from.mark === null || compareKeys(key, sortKeyOf(from.mark)) > 0,
+    );
+    this.#reread = next ? { from: { mark: next.mark, values: this.#valuesOf(next.item) }, startedMs } : null;
+    if (this.#reread !== null && !isSame(made, this.#firstRequest())) return;
+    this.#reread = null;
+    this.#rereadEndedMs = performance.now();
+    const keptFromMs = startedMs - this.#config["http.offset.overlap.ms"];
+    this.#progress = { ...this.#progress, steps: withoutStepsBefore(steps, keptFromMs) };
   }
 
   get #markPointer(): string | null {
@@ -96,17 +144,14 @@ class HttpSourceTask implements SourceTask {
     return markName === null ? null : pointers.get(markName)!;
   }
 
-  /** The overlapping request found nothing, so the one from the newest mark follows at once. */
-  #endOverlap(): void {
-    const overlapping = this.#firstRequest();
-    this.#progress = { ...this.#progress, overlap: null };
-    if (!isSame(overlapping, this.#firstRequest())) this.#nextMs = 0;
+  get #keyPointer(): string | null {
+    return this.#config["http.response.record.key.pointer"] ?? this.#fields.pointers.get("key") ?? null;
   }
 
   #firstRequest(): ListRequest {
     const { initial } = this.#fields;
     const markName = this.#fields.markName ?? "";
-    const { mark, overlap, values = {} } = this.#progress;
+    const { mark, overlap, values = {} }: Partial<Progress> = this.#reread?.from ?? this.#progress;
     return firstRequest(this.#config, (name = markName) => {
       const stored = name === markName ? (overlap ?? mark) : ownValue(values, name);
       return String(stored ?? initial.get(name) ?? "");
@@ -114,7 +159,7 @@ class HttpSourceTask implements SourceTask {
   }
 
   async #readPage(signal: AbortSignal): Promise<void> {
-    const current = (this.#current ??= this.#begin());
+    const current = this.#current!;
     const { first, pages } = current;
     const isFirst = current.count === 0;
     const etag = isFirst && this.#etag !== null && isSame(this.#etag, first) ? this.#etag.value : null;
@@ -140,6 +185,9 @@ class HttpSourceTask implements SourceTask {
             firstUrl: first.url,
             from: this.#progress,
             markPointer,
+            keyPointer: this.#keyPointer,
+            valuesOf: (item) => this.#valuesOf(item),
+            now: Date.now,
             isNewestFirst: this.#config["http.response.list.order.direction"] === "DESC",
             heldBytesMax: this.#config["http.response.max.bytes"] * HELD_RESPONSES,
           });
@@ -150,21 +198,20 @@ class HttpSourceTask implements SourceTask {
     if (unfollowed !== null && traversal.leavesGap(items)) throw unreadPages(unfollowed);
     for (const batch of traversal.take(items, nextUrl)) {
       const items = batch.items.map(({ item }) => item);
-      this.#emit(items, this.#progressAfter(batch));
+      const hasOverlap = this.#config["http.offset.overlap.ms"] > 0;
+      this.#emit(items, hasOverlap ? batch.position : { ...batch.position, steps: [] });
     }
   }
 
-  #progressAfter({ items, position }: ItemBatch): Progress {
-    const { mark, seen, overlap = null } = position;
+  #valuesOf(item: ConnectValue): Readonly<Record<string, string>> {
     const { pointers, markName } = this.#fields;
-    const last = items.at(-1)!;
-    if (last.mark !== mark) return { ...this.#progress, mark, seen, overlap };
     const others = [...pointers].filter(([name]) => name !== markName);
-    const values = others.map(([name, pointer]): [string, string] => {
-      const value = valueAt(last.item, pointer) ?? "";
-      return [name, typeof value === "string" ? value : jsonOf(value)];
-    });
-    return { mark, seen, overlap, values: objectOf(values) };
+    return objectOf(
+      others.map(([name, pointer]): [string, string] => {
+        const value = valueAt(item, pointer) ?? "";
+        return [name, typeof value === "string" ? value : jsonOf(value)];
+      }),
+    );
   }
 
   #takeAll(snapshot: Snapshot, { items, nextUrl, unfollowed, text }: ListPage): void {
@@ -194,7 +241,7 @@ class HttpSourceTask implements SourceTask {
   #record(item: ConnectValue, sourceOffset: Position): SourceRecord {
     const { "http.response.record.pointer": valuePointer, "http.response.record.timestamp.pointer": timePointer } =
       this.#config;
-    const keyPointer = this.#config["http.response.record.key.pointer"] ?? this.#fields.pointers.get("key");
+    const keyPointer = this.#keyPointer;
     const value = valueAt(item, valuePointer);
     if (value === undefined)
       throw new Error(
@@ -202,7 +249,7 @@ class HttpSourceTask implements SourceTask {
       );
     return {
       topic: this.#config["kafka.topic"],
-      key: { value: keyPointer === undefined ? null : (valueAt(item, keyPointer) ?? null) },
+      key: { value: keyPointer === null ? null : (valueAt(item, keyPointer) ?? null) },
       value: { value },
       timestampMs: timePointer === null ? null : timestampOf(valueAt(item, timePointer) ?? null),
       sourcePartition: this.#partition,

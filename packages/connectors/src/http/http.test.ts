@@ -141,7 +141,11 @@ test("IO30 the URL includes the offset, and an unchanged response is not read ag
   ]);
   await source.stop();
   server.calls = [];
-  const again = await startSource(httpSource, { ...quick(), "kafka.topic": "t" }, { offsets: source.offsets });
+  const again = await startSource(
+    httpSource,
+    { ...quick(), "kafka.topic": "t", "http.offset.overlap.ms": "0" },
+    { offsets: source.offsets },
+  );
   const waiting = again.next(1);
   await expect.poll(() => server.calls.length).toBeGreaterThan(2);
   expect(server.calls.map(({ url }) => url)).toContain("/list?since=z%20z");

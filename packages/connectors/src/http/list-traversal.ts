@@ -1,7 +1,15 @@
 /** One pass through the pages of a list: decides what to request next and what to write. No I/O (IO34, IO36). */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { compareKeys, type SortKey } from "./marks.ts";
-import { advanced, type ListPosition, marked, type MarkedItem, type NewItem, NewItems } from "./new-items.ts";
+import {
+  advanced,
+  type ItemFields,
+  type ListPosition,
+  marked,
+  type MarkedItem,
+  type NewItem,
+  NewItems,
+} from "./new-items.ts";
 import { isPositional } from "./next-page.ts";
 
 const BATCH_ITEMS = 2000;
@@ -9,10 +17,11 @@ const PAGES_MAX = 1_000_000;
 const EMPTY_PAGES_MAX = 1000;
 const PASSES_MAX = 5;
 
-export interface TraversalOptions {
+export interface TraversalOptions extends ItemFields {
   readonly firstUrl: string;
   readonly from: ListPosition;
-  readonly markPointer: string;
+  /** Since 1970. */
+  readonly now: () => number;
   /** The server is known to return the newest items first, so the first old item ends the list. */
   readonly isNewestFirst: boolean;
   /** New items are held for sorting until their JSON reaches this size. */
@@ -46,6 +55,8 @@ export class PageTrail {
 export class ListTraversal {
   /** The page to request; null once the list has been read. */
   url: string | null;
+  /** The items with the two greatest marks of the responses, new or not; the greatest comes last. */
+  readonly greatest: MarkedItem[] = [];
   readonly #options: TraversalOptions;
   readonly #found: NewItems;
   #trail = new PageTrail();
@@ -60,7 +71,7 @@ export class ListTraversal {
 
   constructor(options: TraversalOptions) {
     this.#options = options;
-    this.#found = new NewItems(options.from);
+    this.#found = new NewItems(options.from, options.keyPointer);
     this.url = options.firstUrl;
   }
 
@@ -68,7 +79,7 @@ export class ListTraversal {
   leavesGap(items: readonly ConnectValue[]): boolean {
     if (items.length < 2) return false;
     const [first, last] = [items[0]!, items.at(-1)!].map((item) => marked(item, this.#options.markPointer));
-    return compareKeys(first!.key, last!.key) > 0 && !this.#found.isOld(last!);
+    return compareKeys(first!.key, last!.key) > 0 && !this.#found.isBehind(last!);
   }
 
   /** Takes the page at `url`, and returns what can be written now. */
@@ -88,11 +99,19 @@ export class ListTraversal {
     // One item stays, because the final position is stored with a record.
     this.#found.add(held.pop()!);
     this.#heldBytes = 0;
-    this.#spilled = advanced(this.#spilled ?? from, held);
+    this.#spilled = this.#advanced(this.#spilled ?? from, held);
     return batchesOf(held).map((batch) => ({ items: batch, position: from }));
   }
 
+  #advanced(from: ListPosition, items: readonly NewItem[]): ListPosition {
+    return advanced(from, items, this.#options.valuesOf, this.#options.now());
+  }
+
   #add(item: MarkedItem): void {
+    const { greatest } = this;
+    const orders = greatest.map(({ key }) => compareKeys(key, item.key));
+    if (!orders.includes(0)) greatest.splice(orders.filter((order) => order < 0).length, 0, item);
+    if (greatest.length > 2) greatest.shift();
     const isNewest = this.#newest === null || compareKeys(item.key, this.#newest) > 0;
     if (isNewest && this.#passes > 1) return;
     if (isNewest) this.#newest = item.key;
@@ -112,9 +131,9 @@ export class ListTraversal {
   #finish(): ItemBatch[] {
     let position = this.#options.from;
     const held = this.#found.take();
-    const final = this.#spilled && advanced(this.#spilled, held);
+    const final = this.#spilled && this.#advanced(this.#spilled, held);
     return batchesOf(held).map((items, i, { length }) => {
-      position = final !== null && i === length - 1 ? final : advanced(position, items);
+      position = final !== null && i === length - 1 ? final : this.#advanced(position, items);
       return { items, position };
     });
   }

@@ -3,7 +3,7 @@ import type { Mark } from "./marks.ts";
 import { advanced, BEGINNING, type ListPosition, marked, NewItems } from "./new-items.ts";
 
 function newItems(ids: readonly Mark[], from: ListPosition) {
-  const found = new NewItems(from);
+  const found = new NewItems(from, null);
   for (const id of ids) found.add(marked({ id }, "/id"));
   return found.take();
 }
@@ -20,7 +20,7 @@ test.each<readonly Mark[]>([
 ])("IO30 marks are sorted by their meaning: %s", (...ids) => {
   expect(newItems(ids.toReversed(), BEGINNING).map(({ mark }) => mark)).toEqual(ids);
   for (let count = 1; count < ids.length; count++) {
-    const position = advanced(BEGINNING, newItems(ids.slice(0, count), BEGINNING));
+    const position = advanced(BEGINNING, newItems(ids.slice(0, count), BEGINNING), () => ({}), 0);
     expect(newItems(ids.toReversed(), position).map(({ mark }) => mark)).toEqual(ids.slice(count));
   }
 });
