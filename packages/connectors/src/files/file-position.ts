@@ -17,6 +17,15 @@ export interface FilePosition extends Checksums {
   readonly types: string | null;
 }
 
+/** A position, with the file's modification time and size at the last scan before it was reached. */
+export interface LastRead {
+  readonly position: FilePosition;
+  readonly modifiedMs: number;
+  readonly sizeBytes: number;
+  /** The source can still read the rest, even if the file was deleted. */
+  readonly isOpen: boolean;
+}
+
 /** Offsets of earlier releases, and offsets set by hand, lack some of the fields. */
 export function filePositionOf(offset: Position): FilePosition {
   const number = (name: keyof FilePosition) => {
@@ -35,6 +44,13 @@ export function filePositionOf(offset: Position): FilePosition {
     hasErrors: offset["hasErrors"] === true,
     types: typeof offset["types"] === "string" ? offset["types"] : null,
   };
+}
+
+/** Null for an offset of an earlier release, and for one that was reset or set by hand. */
+export function lastReadOf(offset: Position, isOpen = false): LastRead | null {
+  const { modifiedMs, sizeBytes } = offset;
+  if (typeof modifiedMs !== "number" || typeof sizeBytes !== "number") return null;
+  return { position: filePositionOf(offset), modifiedMs, sizeBytes, isOpen };
 }
 
 /** Whether a release up to 0.6 began the connector. Its offsets have a file name, and never get `types` (IO17a). */

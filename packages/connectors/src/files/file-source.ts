@@ -1,5 +1,5 @@
 /** Reads lines, NDJSON or CSV from one file and its rotated copies, or from all files of a directory. */
-import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
+import type { Position, SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { unlink } from "node:fs/promises";
 import { basename } from "node:path";
@@ -8,7 +8,7 @@ import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { isAppendLog } from "./append-log.ts";
 import { FileFormat } from "./file-format.ts";
-import { type FilePosition, filePositionOf, isFromEarlierRelease } from "./file-position.ts";
+import { type FilePosition, filePositionOf, isFromEarlierRelease, type LastRead, lastReadOf } from "./file-position.ts";
 import {
   cleanupOf,
   csvTypesOf,
@@ -28,9 +28,11 @@ import {
   findFiles,
   findWithRotated,
   isCompressed,
+  isRotated,
   isTransient,
   statFile,
 } from "./found-files.ts";
+import { checkCompressed, findSuccessors } from "./rotated-copies.ts";
 import type { FileRecord } from "./file-splitter.ts";
 
 /** Directory scans may take a tenth of the time. */
@@ -41,6 +43,8 @@ const OPEN_MAX = 256;
 const FINISHED_MAX = 10_000;
 const QUIET_MS_DEFAULT = 10_000;
 const REPORTED_FILES_MAX = 10;
+/** A log may have been rotated and compressed unseen if the task has not scanned for this long. */
+const UNWATCHED_MS = 10_000;
 const NO_KEY = { value: null };
 
 interface Source {
@@ -63,6 +67,12 @@ class FileSourceTask implements SourceTask {
   #context: SourceContext | null = null;
   #nextScanMs = 0;
   #isMissing = false;
+  /** The offset of the last record in the newest file, and that file if this task read it. */
+  #last: { readonly offset: Position; readonly file: FollowedFile | null } | null = null;
+  /** By name, the stored offsets of a directory's files, until the first scan. */
+  #unchecked = new Map<string, LastRead>();
+  /** By inode, where to start in rotated files that the stored offsets do not lead to (IO16a). */
+  readonly #successors = new Map<string, FilePosition | null>();
   /** By inode, the quiet files whose last line waits for its line break (IO10). */
   readonly #unfinished = new Map<string, FoundFile>();
   #problems = "";
@@ -86,10 +96,9 @@ class FileSourceTask implements SourceTask {
   async start(context: SourceContext): Promise<void> {
     this.#context = context;
     const config = this.#config;
-    const types = csvTypesOf(
-      config,
-      formatOf(config) === "csv" && isFromEarlierRelease((await context.allOffsets?.()) ?? []),
-    );
+    const offsets = (await context.allOffsets?.()) ?? [];
+    const types = csvTypesOf(config, formatOf(config) === "csv" && isFromEarlierRelease(offsets));
+    this.#resume(offsets);
     this.#hasTypes = types !== "text" && types !== PER_CELL_TYPES;
     const pattern = config["record.start.pattern"];
     // RE2 matches in linear time, whatever the log contains.
@@ -124,6 +133,31 @@ class FileSourceTask implements SourceTask {
 
   async stop(): Promise<void> {
     await Promise.all([...this.#sources.values()].map(({ file }) => file.close()));
+  }
+
+  #resume(offsets: readonly Position[]): void {
+    const { file, "input.path": directory } = this.#config;
+    const reads = offsets
+      .flatMap((offset) => {
+        const read = lastReadOf(offset);
+        return read === null ? [] : [{ offset, read, name: basename(offset["filename"] as string) }];
+      })
+      .toSorted((one, other) => one.read.modifiedMs - other.read.modifiedMs);
+    if (directory !== null) this.#unchecked = new Map(reads.map(({ name, read }) => [name, read]));
+    const last = reads.findLast(({ name }) => file !== null && (name === basename(file) || isRotated(file, name)));
+    if (last !== undefined) this.#last = { offset: last.offset, file: null };
+  }
+
+  async #findSuccessors(): Promise<void> {
+    const { file, "input.path": directory } = this.#config;
+    if (this.#unchecked.size > 0) await checkCompressed(directory!, this.#unchecked);
+    this.#unchecked.clear();
+    this.#successors.clear();
+    if (file === null || this.#last === null) return;
+    const last = lastReadOf(this.#last.offset, this.#last.file?.isOpen)!;
+    const { same, later } = await findSuccessors(file, last);
+    if (same !== null && !this.#sources.has(same.inode)) this.#successors.set(same.inode, last.position);
+    for (const { inode } of later) if (!this.#sources.has(inode)) this.#successors.set(inode, null);
   }
 
   async #next(source: Source): Promise<SourceRecord[]> {
@@ -163,8 +197,8 @@ class FileSourceTask implements SourceTask {
   /** Whether a writer may continue the file after any pause. Otherwise a quiet file counts as finished. */
   #isFollowed({ found }: Source): boolean {
     const { file, "last.line.wait.ms": waitMs } = this.#config;
-    const isRotated = file !== null && basename(file) !== basename(found.path);
-    return waitMs === null && !isRotated && cleanupOf(this.#config) === "NONE";
+    const isCopy = file !== null && basename(file) !== basename(found.path);
+    return waitMs === null && !isCopy && cleanupOf(this.#config) === "NONE";
   }
 
   /** Forgets the files that have changed or disappeared, and reports the others. */
@@ -202,6 +236,7 @@ class FileSourceTask implements SourceTask {
   }
 
   async #scan(): Promise<void> {
+    if (this.#nextScanMs === 0 || performance.now() - this.#nextScanMs > UNWATCHED_MS) await this.#findSuccessors();
     const startedMs = performance.now();
     const all = await this.#find();
     await this.#reportMissing(all.length === 0);
@@ -233,6 +268,7 @@ class FileSourceTask implements SourceTask {
       if (all.length - sources.size >= OPEN_MAX && (known === undefined || !file.hasMore)) await file.close();
     }
     this.#sources = sources;
+    for (const inode of sources.keys()) this.#successors.delete(inode);
     const tookMs = performance.now() - startedMs;
     this.#nextScanMs =
       performance.now() + Math.max(this.#config["poll.interval.ms"], Math.min(tookMs * SCAN_SHARE, 10_000));
@@ -251,7 +287,10 @@ class FileSourceTask implements SourceTask {
     const { file, "input.path": directory } = this.#config;
     if (directory !== null)
       return await findFiles(directory, (name) => this.#accepts(name) && !isCompressed(name) && !isAppendLog(name));
+    // All successors are read, so only the oldest counts as the newest known copy.
+    const [oldest] = this.#successors.keys();
     return await findWithRotated(file!, async ({ inode }) => {
+      if (this.#successors.has(inode)) return inode === oldest;
       if (this.#sources.has(inode)) return true;
       if (this.#ignored.has(inode)) return false;
       const isKnown = (await this.#stored(inode)) !== null;
@@ -262,7 +301,7 @@ class FileSourceTask implements SourceTask {
 
   async #follow({ path, inode }: FoundFile): Promise<FollowedFile | null> {
     try {
-      return await FollowedFile.follow(path, await this.#stored(inode), {
+      return await FollowedFile.follow(path, this.#successors.get(inode) ?? (await this.#stored(inode)), {
         splitter: (position, header) => this.#format.splitter(position, header),
         header: this.#format.headerSearch,
         recordBytesMax: this.#config["record.max.bytes"],
@@ -302,10 +341,13 @@ class FileSourceTask implements SourceTask {
           headers,
           timestampMs,
           sourcePartition,
-          sourceOffset: file.positionAfter(batch[i]!, this.#hasTypes),
+          sourceOffset: file.positionAfter(batch[i]!, this.#hasTypes, found),
         });
       }
     }
+    const offset = records.at(-1)?.sourceOffset;
+    if (offset !== undefined && found.modifiedMs >= Number(this.#last?.offset["modifiedMs"] ?? 0))
+      this.#last = { offset, file };
     return records;
   }
 

@@ -26,6 +26,36 @@ export async function matchesHead(handle: FileHandle, { headBytes, headCrc32 }: 
   return (await checksum(handle, 0, headBytes)) === headCrc32;
 }
 
+/** Compares content that can only be read from its start. */
+export class StreamChecksums {
+  readonly #expected: Checksums;
+  #sizeBytes = 0;
+  #head = 0;
+  #tail = 0;
+
+  constructor(expected: Checksums) {
+    this.#expected = expected;
+  }
+
+  /** Null until enough has been pushed. */
+  get matches(): boolean | null {
+    const { headBytes, headCrc32, tailEnd, tailCrc32 } = this.#expected;
+    if (this.#sizeBytes >= headBytes && this.#head !== headCrc32) return false;
+    return this.#sizeBytes < Math.max(headBytes, tailEnd) ? null : this.#tail === tailCrc32;
+  }
+
+  push(chunk: Buffer): void {
+    const { headBytes, tailEnd } = this.#expected;
+    const over = (from: number, to: number, sum: number) => {
+      const part = chunk.subarray(Math.max(0, from - this.#sizeBytes), Math.max(0, to - this.#sizeBytes));
+      return part.length === 0 ? sum : crc32(part, sum);
+    };
+    this.#head = over(0, headBytes, this.#head);
+    this.#tail = over(tailEnd - TAIL_BYTES, tailEnd, this.#tail);
+    this.#sizeBytes += chunk.length;
+  }
+}
+
 /** Also covers the file up to `end`. `chunk` holds the bytes just before `end`; anything else is read from the file. */
 export async function extended(handle: FileHandle, known: Checksums, end: number, chunk: Buffer): Promise<Checksums> {
   if (end <= known.tailEnd) return known;

@@ -6,7 +6,7 @@ import type { FileError } from "@vitrine/formats/files";
 import { CR, LF } from "@vitrine/formats/lines";
 import type { FilePosition } from "./file-position.ts";
 import { type Checksums, extended, matchesHead, matchesTail, NO_CHECKSUMS, readAt } from "./fingerprint.ts";
-import { millisOf } from "./found-files.ts";
+import { type FoundFile, millisOf } from "./found-files.ts";
 import type { FileRecord, FileSplitter } from "./file-splitter.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -163,7 +163,7 @@ export class FollowedFile {
   }
 
   /** The offset to store once `record`, from the latest `read` or `takeLast`, is written. */
-  positionAfter({ start, end, isOpen }: FileRecord, hasTypes: boolean): Position {
+  positionAfter({ start, end, isOpen }: FileRecord, hasTypes: boolean, { modifiedMs, sizeBytes }: FoundFile): Position {
     const { table } = this;
     const isInferred = hasTypes && table !== null && "typeLetters" in table;
     const types = isInferred ? table.typeLetters : this.types;
@@ -176,6 +176,8 @@ export class FollowedFile {
       tailEnd,
       tailCrc32,
       changedMs: this.#verifiedChangeMs,
+      modifiedMs,
+      sizeBytes,
       headerEnd: this.#header?.end ?? null,
       openStart: isOpen === true ? start : null,
       hasErrors: this.hasErrors,
