@@ -18,11 +18,12 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/broker/src/listener": `broker core kafka-connections kafka-connections/port-outage protocol
     protocol/copy-into protocol/types security
     security/authentication security/certificates`,
-  "packages/connect": `core formats/decimal formats/decimal-bytes formats/json formats/time-zone http-server
+  "packages/connect": `core formats/decimal formats/decimal-bytes formats/json formats/logical-time
+    formats/time-zone http-server
     kafka-client kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
   // The mirror connector reads another cluster with the client.
   "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/files
-    formats/decimal formats/decimal-bytes formats/time-zone
+    formats/decimal formats/decimal-bytes formats/logical-time formats/time-zone
     formats/json formats/lines formats/registry-client kafka-client kafka-client/engine kafka-client/network-engine
     protocol/types security/authentication`,
   "packages/coordinators/src/group": "core protocol/types",
@@ -64,7 +65,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/security/src/certificates": "core",
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
-  "packages/sql": `api core formats/codecs formats/decimal-bytes formats/json formats/lines formats/registry-client
+  "packages/sql": `api core formats/codecs formats/decimal formats/decimal-bytes formats/json formats/lines
+    formats/logical-time formats/registry-client
     formats/subject-names formats/time-zone http-server http-server/http2 kafka-client kafka-client/engine
     monitoring/connect-statuses protocol protocol/types security streams streams/calendar streams/embedding
     streams/shared-engine streams/shared-serdes`,

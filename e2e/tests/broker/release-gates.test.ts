@@ -14,6 +14,11 @@ const UNGATED = new Map<string, string>([
   ["sql-field hasTime", "only plans of version 5 have it"],
   ["sql-field isTry", "only plans of version 5 have it"],
   ["sql-property accept.incomplete.results", "an older server skips it if it is stored, and accepts such results"],
+  ...["FileStreamSink", "HttpSink", "MqttSink", "RedisSink", "S3Sink"].flatMap((sink) =>
+    ["", "=ISO", "=NUMERIC"].map(
+      (value) => [`connector ${sink} time.format${value}`, "an older worker ignores it, and writes numbers"] as const,
+    ),
+  ),
   ["sql-field expectsFraction", "it only caused a notice"],
   ["sql-field dividesUndeclared", "it only caused a notice"],
   ["sql-property sql.semantics", "a stored plan has its semantics, and the property is still accepted"],

@@ -118,7 +118,7 @@ withProgram("redis-server", (path) => {
 
   test("IO8 keys, values and fields have the digits of a Decimal or a long fraction", async () => {
     for (const command of ["SET", "HSET", "XADD"]) {
-      const writer = await write({ "redis.command": command, "redis.key": command, "decimal.format": "NUMERIC" });
+      const writer = await write({ "redis.command": command, "redis.key": command });
       await writer.put([
         { key: PRICE, value: TYPED_ROW },
         ...(command === "HSET" ? [] : [{ key: RATE, value: PRICE }]),
@@ -126,14 +126,14 @@ withProgram("redis-server", (path) => {
       await writer.stop();
     }
     const texts = (reply: unknown) => (reply as Buffer[]).map((bytes) => bytes.toString("latin1"));
-    expect(texts(await send("MGET", "SET:12.50", `SET:${LONG_FRACTION}`))).toEqual([TYPED_JSON.NUMERIC, "12.50"]);
+    expect(texts(await send("MGET", "SET:12.50", `SET:${LONG_FRACTION}`))).toEqual([TYPED_JSON.READABLE, "12.50"]);
     const fields = Object.entries({
       price: "12.50",
-      tiny: "-1E-9",
+      tiny: "-0.000000001",
       prices: "[12.50]",
-      day: "19797",
-      time: "1",
-      at: "-1",
+      day: "2024-03-15",
+      time: "00:00:00.001",
+      at: "1969-12-31T23:59:59.999Z",
       raw: "\u0000\u00FF",
       id: "9007199254740993",
       rate: LONG_FRACTION,
@@ -299,7 +299,7 @@ withProgram("mosquitto", (path) => {
     const writer = await startSink(sink("MqttSink"), { "mqtt.server.uri": uri(), "mqtt.topic": "typed/${key}" });
     await writer.put([PRICE, RATE, TYPED_ROW].map((value) => ({ key: PRICE, value })));
     expect((await task.next(3)).map(({ key, value }) => [key!.value, value.value])).toEqual(
-      ["12.50", LONG_FRACTION, TYPED_JSON.BASE64].map((text) => ["typed/12.50", Buffer.from(text)]),
+      ["12.50", LONG_FRACTION, TYPED_JSON.READABLE].map((text) => ["typed/12.50", Buffer.from(text)]),
     );
     await Promise.all([task.stop(), writer.stop()]);
   });

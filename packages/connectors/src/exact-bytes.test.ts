@@ -1,15 +1,20 @@
 /** IO8: the text that sinks write for typed values, and Debezium's placeholder in each type. */
-import { DECIMAL, type Schema } from "@vitrine/connect/plugin";
+import { DECIMAL, type Schema, valueForms } from "@vitrine/connect/plugin";
 import { expect, test } from "vitest";
 import { LONG_FRACTION, TYPED_JSON, TYPED_ROW } from "../test/typed-row.ts";
 import { exactBytes, memberOf, textOrBytes } from "./exact-bytes.ts";
-import { decimalDigits } from "./numeric-decimals.ts";
 import { UNAVAILABLE, unavailableValue } from "./unavailable-value.ts";
 
-test.each(["BASE64", "NUMERIC"] as const)("a row and each of its members keep their digits with %s", (format) => {
-  expect(exactBytes(TYPED_ROW, format).toString()).toBe(TYPED_JSON[format]);
+const FORMS = {
+  READABLE: valueForms(null, "ISO"),
+  BASE64: valueForms("BASE64", "NUMERIC"),
+  NUMERIC: valueForms("NUMERIC", "NUMERIC"),
+};
+
+test.each(["READABLE", "BASE64", "NUMERIC"] as const)("a row and its members keep their digits in %s", (format) => {
+  expect(exactBytes(TYPED_ROW, FORMS[format]).toString()).toBe(TYPED_JSON[format]);
   const members = ["price", "prices", "raw", "id", "rate", "missing"].map((name) => memberOf(TYPED_ROW, name));
-  expect(members.map((member) => textOrBytes(exactBytes(member, format)))).toEqual([
+  expect(members.map((member) => textOrBytes(exactBytes(member, FORMS[format])))).toEqual([
     "12.50",
     format === "BASE64" ? '["BOI="]' : "[12.50]",
     Buffer.of(0, 0xff),
@@ -20,9 +25,8 @@ test.each(["BASE64", "NUMERIC"] as const)("a row and each of its members keep th
 });
 
 test("a number that JSON lacks is plain text, and text that UTF-8 lacks is an error", () => {
-  expect(exactBytes({ value: -Infinity }).toString()).toBe("-Infinity");
-  expect(() => exactBytes({ value: "a\ud800" })).toThrow("unpaired surrogate");
-  expect([3, -2, 20_000].map((scale) => decimalDigits(-15n, scale))).toEqual(["-0.015", "-15E2", "-15E-20000"]);
+  expect(exactBytes({ value: -Infinity }, FORMS.READABLE).toString()).toBe("-Infinity");
+  expect(() => exactBytes({ value: "a\ud800" }, FORMS.READABLE)).toThrow("unpaired surrogate");
 });
 
 const BYTES = Buffer.from(UNAVAILABLE);

@@ -1,8 +1,11 @@
 /** Values for targets that take strings or bytes. Nothing is rounded or replaced silently (IO8). */
 import { isUtf8 } from "node:buffer";
-import { DECIMAL, exactDigits, isMembers, keepDigits, type Schema, type SchemaAndValue } from "@vitrine/connect/plugin";
+import type { Schema, SchemaAndValue, ValueForms } from "@vitrine/connect/plugin";
+import { DECIMAL, exactDigits, isMembers, keepDigits, readableText } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import { type DecimalFormat, jsonWithDecimals } from "./numeric-decimals.ts";
+import { sinkJson } from "./value-forms.ts";
+
+const NUMERIC: ValueForms = { numericDecimals: true };
 
 /** Throws for a string that UTF-8 cannot encode. */
 export function wellFormed(text: string): string {
@@ -10,19 +13,21 @@ export function wellFormed(text: string): string {
   throw new Error(`${JSON.stringify(text.slice(0, 100))} has an unpaired surrogate, which UTF-8 cannot encode`);
 }
 
-/** Strings and bytes are unchanged, a Decimal is its digits, and anything else is JSON with decimals in `format`. */
-export function exactValue(data: SchemaAndValue, format: DecimalFormat = "BASE64"): string | Uint8Array {
+/** Strings and bytes are unchanged, a decimal is its digits, a time has no quotes, and anything else is JSON. */
+export function exactValue(data: SchemaAndValue, forms: ValueForms): string | Uint8Array {
   const { schema, value } = data;
   if (typeof value === "string") return wellFormed(value);
-  if (value instanceof Uint8Array) return schema?.name === DECIMAL ? jsonWithDecimals(data, "NUMERIC") : value;
+  const readable = schema && readableText(schema, value, forms);
+  if (readable) return readable;
+  if (value instanceof Uint8Array) return schema?.name === DECIMAL ? sinkJson(data, NUMERIC) : value;
   // JSON has NaN and the infinities in quotes.
   if (typeof value === "number" && !Number.isFinite(value)) return exactDigits(data, "value") ?? String(value);
-  return jsonWithDecimals(data, format);
+  return sinkJson(data, forms);
 }
 
 /** A copy, because a view would keep its whole fetch in memory. Null gives no bytes. */
-export function exactBytes(data: SchemaAndValue, format?: DecimalFormat): Buffer {
-  return Buffer.from(data.value === null ? "" : exactValue(data, format));
+export function exactBytes(data: SchemaAndValue, forms: ValueForms): Buffer {
+  return Buffer.from(data.value === null ? "" : exactValue(data, forms));
 }
 
 /** A string if the bytes are UTF-8, otherwise the bytes. */

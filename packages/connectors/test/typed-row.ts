@@ -30,10 +30,13 @@ export const TYPED_ROW: SchemaAndValue = {
 /** A value that is itself a number. */
 export const RATE: SchemaAndValue = keepDigits({ value: Number(LONG_FRACTION) }, "value", LONG_FRACTION);
 
-const REST = `"day":19797,"time":1,"at":-1,"raw":"AP8=","id":9007199254740993,"rate":${LONG_FRACTION}}`;
+const COUNTS = '"day":19797,"time":1,"at":-1';
+const TEXTS = '"day":"2024-03-15","time":"00:00:00.001","at":"1969-12-31T23:59:59.999Z"';
+const REST = `"raw":"AP8=","id":9007199254740993,"rate":${LONG_FRACTION}}`;
 
-/** By `decimal.format`, as Kafka's JsonConverter writes it. */
+/** By default, and as Kafka's JsonConverter writes it with each `decimal.format`. */
 export const TYPED_JSON = {
-  BASE64: `{"price":"BOI=","tiny":"/w==","prices":["BOI="],${REST}`,
-  NUMERIC: `{"price":12.50,"tiny":-1E-9,"prices":[12.50],${REST}`,
+  READABLE: `{"price":12.50,"tiny":-0.000000001,"prices":[12.50],${TEXTS},${REST}`,
+  BASE64: `{"price":"BOI=","tiny":"/w==","prices":["BOI="],${COUNTS},${REST}`,
+  NUMERIC: `{"price":12.50,"tiny":-1E-9,"prices":[12.50],${COUNTS},${REST}`,
 };

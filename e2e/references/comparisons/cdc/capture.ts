@@ -43,6 +43,8 @@ export function configsFor(server: OtherServer, implementation: string): Record<
     "slot.name": `${implementation}_${name}`,
     "publication.name": "everything",
     "publication.autocreate.mode": "disabled",
+    "decimal.handling.mode": "precise",
+    "time.precision.mode": "adaptive",
     "include.unknown.datatypes": "false",
     "event.converting.failure.handling.mode": "warn",
     "extended.headers.enabled": "true",

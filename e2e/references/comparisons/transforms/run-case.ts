@@ -74,9 +74,13 @@ export function runReference(classPath: string, cases: readonly Case[]): Outcome
     .map((line, at) => normalized(JSON.parse(line) as Outcome, cases[at]!));
 }
 
+/** Kafka's defaults replace a null with its field's default, and write decimals as base64 and times as numbers. */
+const withKafkaDefaults = (settings: Plugin["settings"]) =>
+  new Map(Object.entries({ "vitrine.defaults": "0.6", ...settings }));
+
 export async function runOurs(given: Case): Promise<Outcome> {
   const open = async ({ name, settings }: Plugin) =>
-    (await findPlugin({ name, module: null }, "converter")).create(new Map(Object.entries(settings)), "value");
+    (await findPlugin({ name, module: null }, "converter")).create(withKafkaDefaults(settings), "value");
   const bytes = (data: string | Buffer | null) => (data === null ? null : Buffer.from(data));
   try {
     const [typed, read, write] = [await open(TYPED), await open(given.read), await open(given.write)];
@@ -113,7 +117,7 @@ export async function runOurs(given: Case): Promise<Outcome> {
 async function applyStep(step: Plugin | undefined, record: ConnectRecord): Promise<ConnectRecord | null> {
   if (step === undefined) return record;
   const plugin = await findPlugin({ name: step.name, module: null }, "transformation", "predicate");
-  const { config, errors } = parseSettings(plugin.config, new Map(Object.entries(step.settings)));
+  const { config, errors } = parseSettings(plugin.config, withKafkaDefaults(step.settings));
   if (errors.size > 0) throw new Error([...errors.values()].join("; "));
   if (plugin.type === "transformation") return plugin.create(config)(record);
   return plugin.create(config)(record) ? record : null;

@@ -1,10 +1,13 @@
 /** JSON, either plain or with each value's schema: `{"schema":{...},"payload":...}`. */
+import { TYPE_HEADERS } from "@vitrine/core";
 import { exactDigits, keepDigits } from "../values/exact-digits.ts";
 import { isMembers, jsonOf, parseJson, parseJsonData } from "../values/json-value.ts";
+import { choiceOf, converterForms } from "../values/readable-text.ts";
 import { dataJson, type JsonOptions } from "../values/typed-json.ts";
 import { checked, type Defaults } from "../values/typed-value.ts";
 import type { Converter, ConverterPlugin } from "../plugin/converter.ts";
 import type { ConnectValue, Schema, SchemaAndValue } from "../plugin/schema.ts";
+import { DEFAULTS } from "../plugin/setting.ts";
 import { readSchema, schemaJson } from "./json-schema.ts";
 
 /** Records of a topic share a few schemas. */
@@ -16,25 +19,23 @@ export const jsonConverter: ConverterPlugin = {
   aliases: ["JsonConverter", "Json"],
   version: "1.0",
   doc: "JSON. With schemas.enable=true, the default, each value carries its schema.",
-  create(settings) {
-    const isSetTo = (name: string, wanted: string, otherwise: string) => {
-      const value = settings.get(name)?.trim().toLowerCase() ?? otherwise;
-      if (value === wanted || value === otherwise) return value === wanted;
-      throw new Error(`Invalid value ${value} for configuration ${name}: use ${otherwise} or ${wanted}`);
-    };
-    const keepsNull = isSetTo("replace.null.with.default", "false", "true");
-    const numericDecimals = isSetTo("decimal.format", "numeric", "base64");
-    const options: JsonOptions = { defaults: keepsNull ? "absent" : "null", numericDecimals };
-    if (isSetTo("schemas.enable", "false", "true")) return schemaless(options);
-    return new WithSchemas(options, keepsNull ? "none" : "null", settings.get("schema.content")?.trim() ?? "");
+  create(settings, of) {
+    const nullsByDefault = settings.get(DEFAULTS) === "0.6" ? "true" : "false";
+    const keepsNull = (choiceOf(settings, "replace.null.with.default", "true", "false") ?? nullsByDefault) === "false";
+    const defaults = keepsNull ? "absent" : "null";
+    if (choiceOf(settings, "schemas.enable", "true", "false") === "false")
+      return schemaless({ ...converterForms(settings, of), defaults }, of);
+    const numericDecimals = choiceOf(settings, "decimal.format", "BASE64", "NUMERIC") === "NUMERIC";
+    const content = settings.get("schema.content")?.trim() ?? "";
+    return new WithSchemas({ defaults, numericDecimals }, keepsNull ? "none" : "null", content);
   },
 };
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-function parse(topic: string, bytes: Uint8Array): SchemaAndValue {
+function parse(topic: string, bytes: Uint8Array, keepsZeros = false): SchemaAndValue {
   try {
-    return parseJsonData(decoder.decode(bytes));
+    return parseJsonData(decoder.decode(bytes), keepsZeros);
   } catch (error) {
     throw new Error(
       `a record of ${topic} is not valid JSON (${(error as Error).message}); choose a converter for its format, such as org.apache.kafka.connect.storage.StringConverter for text`,
@@ -43,9 +44,16 @@ function parse(topic: string, bytes: Uint8Array): SchemaAndValue {
   }
 }
 
-function schemaless(options: JsonOptions): Converter {
+function schemaless(options: JsonOptions, of: "key" | "value" | "header"): Converter {
+  const typeHeader = of === "header" || options.plainDecimals !== true ? null : TYPE_HEADERS[of];
   return {
-    toConnect: (topic, bytes) => (bytes === null ? { schema: null, value: null } : parse(topic, bytes)),
+    toConnect(topic, bytes, headers = []) {
+      if (bytes === null) return { schema: null, value: null };
+      // The scale is part of a database's decimal, so its 12.50 must not become 12.5.
+      const types = headers.findLast(({ key }) => key === typeHeader)?.value;
+      const hasDecimals = types ? Buffer.from(types.buffer, types.byteOffset, types.length).includes("Decimal") : false;
+      return parse(topic, bytes, hasDecimals);
+    },
     fromConnect: (_topic, data) => (data.value === null ? null : Buffer.from(dataJson(data, options))),
   };
 }

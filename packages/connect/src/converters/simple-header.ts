@@ -2,9 +2,10 @@
 import { isUtf8 } from "node:buffer";
 import { parseJson } from "../values/json-value.ts";
 import { integerOfType } from "../values/numbers.ts";
+import { converterForms, type ValueForms } from "../values/readable-text.ts";
 import { valueText } from "../values/value-text.ts";
-import type { ConverterPlugin } from "../plugin/converter.ts";
-import type { Schema, SchemaAndValue } from "../plugin/schema.ts";
+import type { Converter, ConverterPlugin } from "../plugin/converter.ts";
+import { DATE, type Schema, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 
 const STRING: Schema = { type: "string" };
 const BOOLEAN: Schema = { type: "boolean" };
@@ -18,7 +19,11 @@ export const simpleHeaderConverter: ConverterPlugin = {
   aliases: ["SimpleHeaderConverter", "SimpleHeader"],
   version: "1.0",
   doc: "Text whose type is inferred when it is read. The default for headers.",
-  create: () => ({
+  create: (settings, of) => simpleHeaders(converterForms(settings, of)),
+};
+
+function simpleHeaders(forms: ValueForms): Converter {
+  return {
     toConnect(_topic, bytes) {
       if (bytes === null) return { schema: null, value: null };
       if (!isUtf8(bytes)) return { schema: BYTES, value: bytes };
@@ -26,12 +31,14 @@ export const simpleHeaderConverter: ConverterPlugin = {
     },
     fromConnect(topic, data) {
       if (data.value === null) return null;
-      const text = valueText(data);
+      // Kafka has its own text for these.
+      const name = data.schema?.name;
+      const text = name === DATE || name === TIME || name === TIMESTAMP ? valueText(data) : valueText(data, forms);
       if (text.isWellFormed()) return Buffer.from(text);
       throw new Error(`a header for ${topic} has an unpaired surrogate, which UTF-8 cannot encode; use JsonConverter`);
     },
-  }),
-};
+  };
+}
 
 /** Text is a number only if the number prints as the same text, so `007` and `1.10` stay strings (CN53). */
 export function inferValue(text: string): SchemaAndValue {

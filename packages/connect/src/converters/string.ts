@@ -1,5 +1,6 @@
 /** Text in a configurable encoding. Nothing is ever replaced by U+FFFD or `?` (CN52). */
 import { isUtf8 } from "node:buffer";
+import { converterForms, type ValueForms } from "../values/readable-text.ts";
 import { valueText } from "../values/value-text.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
 import { DATE, DECIMAL, type Schema, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
@@ -78,6 +79,7 @@ export const stringConverter: ConverterPlugin = {
       throw new Error(
         `converter.encoding=${name} is not supported; use UTF-8, ISO-8859-1, US-ASCII, UTF-16, UTF-16BE or UTF-16LE`,
       );
+    const forms = converterForms(settings, of);
     return {
       toConnect(topic, bytes) {
         if (bytes === null) return { schema: STRING, value: null };
@@ -92,7 +94,7 @@ export const stringConverter: ConverterPlugin = {
       fromConnect(topic, data) {
         const { schema, value } = data;
         if (value === null || (value instanceof Uint8Array && schema?.name !== DECIMAL)) return value;
-        const bytes = encoding.encode(textOf(data));
+        const bytes = encoding.encode(textOf(data, forms));
         if (bytes !== null) return bytes;
         throw new Error(`a record for ${topic} has a character that ${name} cannot encode; use JsonConverter`);
       },
@@ -100,8 +102,9 @@ export const stringConverter: ConverterPlugin = {
   },
 };
 
-function textOf(data: SchemaAndValue): string {
+function textOf(data: SchemaAndValue, forms: ValueForms): string {
   const name = data.schema?.name;
-  // Dates and times stay the numbers that JsonConverter writes too.
-  return valueText(name === DATE || name === TIME || name === TIMESTAMP ? { value: data.value } : data);
+  // Dates and times are the numbers that JsonConverter then writes too.
+  const isCount = forms.isoTimes !== true && (name === DATE || name === TIME || name === TIMESTAMP);
+  return valueText(isCount ? { value: data.value } : data, forms);
 }

@@ -81,6 +81,11 @@ export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends
    */
   readonly schemaHeader?: (schema: Schema, part: "key" | "value") => ConnectHeader | null;
   /**
+   * By the name of a setting: the defaults of all three converters if the configuration has that setting. A setting
+   * that selects an encoding of values thus stays in force in JSON without a schema.
+   */
+  readonly converterDefaults?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /**
    * Called for each record after the transforms, if there are any. Use it to update headers that describe the value.
    */
   readonly afterTransforms?: (record: ConnectRecord) => ConnectRecord;

@@ -21,6 +21,7 @@ export {
 export type { Converter, ConverterPlugin } from "./converter.ts";
 export { exactDigits, keepDigits } from "../values/exact-digits.ts";
 export { isMembers, jsonOf, parseJson } from "../values/json-value.ts";
+export { readableText, type ValueForms, valueForms } from "../values/readable-text.ts";
 export { dataJson } from "../values/typed-json.ts";
 export { checked, schemaOf } from "../values/typed-value.ts";
 export { type JavaDateFormat, type JavaDateOptions, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";

@@ -13,9 +13,9 @@ const converter = (part: string, name: string, settings: Record<string, string> 
 
 test.each(["key", "value", "header"])("an invalid setting is reported for the %s converter only", async (part) => {
   const { errors, uses } = await checkPipeline({
-    key: converter("key", "StringConverter"),
-    value: converter("value", "StringConverter"),
-    header: converter("header", "StringConverter"),
+    key: converter("key", "ByteArrayConverter"),
+    value: converter("value", "ByteArrayConverter"),
+    header: converter("header", "ByteArrayConverter"),
     [part]: converter(part, "JsonConverter", { "decimal.format": "roman" }),
     transforms: [],
     errors: ERRORS,

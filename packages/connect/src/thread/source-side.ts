@@ -4,6 +4,7 @@ import { offsetKey } from "../values/offset-key.ts";
 import type { CapturedTables, SourceOffset, SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
 import { isRetriable, Moved } from "./call-port.ts";
+import { withConverterDefaults } from "./converter-defaults.ts";
 import { findPlugin } from "./load-plugins.ts";
 import { openPipeline, type Pipeline } from "./pipeline.ts";
 import { encodeForTransfer, transferOf } from "./record-transfer.ts";
@@ -27,7 +28,7 @@ export class SourceSide {
   static async start(thread: TaskThread, start: TaskStart): Promise<SourceSide> {
     const plugin = await findPlugin(start.plugin, "source");
     const config = taskSettings(plugin.config, start.settings);
-    const pipeline = await openPipeline(start.pipeline, thread, plugin);
+    const pipeline = await openPipeline(withConverterDefaults(start, plugin), thread, plugin);
     const offsets = (partitions: readonly Position[]) => thread.worker.call("offsets", [start.connector, partitions]);
     const allOffsets = () => thread.worker.call("allOffsets", [start.connector]);
     const reportSkipped = (reason: string) => {

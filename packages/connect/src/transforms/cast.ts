@@ -1,3 +1,5 @@
+import { ownValue } from "@vitrine/core";
+import { isMembers } from "../values/json-value.ts";
 import { DATE, DECIMAL, type Schema, type SchemaType, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { castValue } from "./cast-value.ts";
 import { forKeyAndValue } from "./key-and-value.ts";
@@ -23,8 +25,16 @@ export const cast = forKeyAndValue({
     },
     ...NULL_SETTING,
   },
+  relabeller({ spec }) {
+    const types = typesOf(spec);
+    // The decimal 1250 as a string would be decoded as base64. A string that is base64 already keeps its label.
+    return (field, label, { value }) => {
+      const given = field !== "" && isMembers(value) ? ownValue(value, field) : value;
+      return label.includes("Decimal") && typeof given !== "string" ? (types.get(field) ?? null) : null;
+    };
+  },
   create({ spec, "replace.null.with.default": replacesNull }) {
-    const types = new Map(spec.map((item) => [item.slice(0, Math.max(0, item.lastIndexOf(":"))).trim(), typeOf(item)]));
+    const types = typesOf(spec);
     const names = new Set(types.keys());
     const valueType = types.get("");
     const schemaFor = derivedSchema((schema) => {
@@ -49,6 +59,11 @@ export const cast = forKeyAndValue({
     };
   },
 });
+
+/** By field. The whole value has the empty name. */
+function typesOf(spec: readonly string[]): Map<string, SchemaType> {
+  return new Map(spec.map((item) => [item.slice(0, Math.max(0, item.lastIndexOf(":"))).trim(), typeOf(item)]));
+}
 
 function typeOf(item: string): SchemaType {
   return item

@@ -11,7 +11,8 @@ export const NULL_SETTING = {
   "replace.null.with.default": {
     type: "boolean",
     doc: "Whether a null field becomes the default value of its schema.",
-    default: true,
+    default: false,
+    earlierDefault: true,
   },
 } as const satisfies SettingDefs;
 

@@ -1,5 +1,6 @@
 /** Transforms that convert timestamps and route by them. */
 import { parseDecimal, truncateToScale } from "@vitrine/formats/decimal";
+import { LOGICAL_TIMES } from "@vitrine/formats/logical-time";
 import { exactDigits } from "../values/exact-digits.ts";
 import { integerOfType } from "../values/numbers.ts";
 import { kindOf } from "../values/typed-value.ts";
@@ -9,6 +10,7 @@ import { type ConnectValue, DATE, type Schema, type SchemaAndValue, TIME, TIMEST
 import { defineTransform } from "../plugin/transform.ts";
 import { forKeyAndValue, PACKAGE } from "./key-and-value.ts";
 import { changeFields, derivedSchema, NULL_SETTING, optionalIf, withFields } from "./members.ts";
+import { labelOf } from "./type-labels.ts";
 
 export const timestampRouter = defineTransform({
   type: "transformation",
@@ -77,15 +79,20 @@ export const timestampConverter = forKeyAndValue({
     },
     ...NULL_SETTING,
   },
-  create(config) {
+  relabeller: (config) => (field) => {
+    const target = config["target.type"];
+    return field !== config.field ? null : target === "unix" ? "int64" : target;
+  },
+  create(config, of) {
     const { field, "target.type": target, format: pattern, "replace.null.with.default": replacesNull } = config;
     if (target === "string" && pattern === "") throw new Error("TimestampConverter needs a format to write strings");
     const format = pattern === "" ? null : javaDateFormat(pattern);
     const scale = SCALES[config["unix.precision"]];
-    const convert = (data: SchemaAndValue) => write(target, readMs(data, format, scale), format, scale);
+    const convert = (data: SchemaAndValue, label: string | null) =>
+      write(target, labelledMs(data, label) ?? readMs(data, format, scale), format, scale);
     const names = new Set([field]);
-    const convertField = (data: SchemaAndValue) =>
-      changeFields(data, names, "TimestampConverter", replacesNull, convert);
+    const convertField = (data: SchemaAndValue, label: string | null = null) =>
+      changeFields(data, names, "TimestampConverter", replacesNull, (member) => convert(member, label));
     const retyped = ({ optional }: Schema) => optionalIf(optional, SCHEMAS[target]);
     const schemaFor = derivedSchema((schema) => {
       if (field === "") return retyped(schema);
@@ -98,12 +105,29 @@ export const timestampConverter = forKeyAndValue({
         value === null ? struct : { ...struct, default: convertField({ schema, value }) },
       );
     });
-    return (data) => ({
-      schema: schemaFor(data.schema),
-      value: data.value === null ? null : field === "" ? convert(data) : convertField(data),
-    });
+    return (data, record) => {
+      const change = field === "" ? convert : convertField;
+      return {
+        schema: schemaFor(data.schema),
+        value: data.value === null ? null : change(data, labelOf(record, of, field)),
+      };
+    };
   },
 });
+
+/** A database's time in ISO text, whatever `format` says, or a count whose schema has a unit finer than Kafka's. */
+function labelledMs({ schema, value }: SchemaAndValue, label: string | null): bigint | null {
+  const isText = typeof value === "string";
+  const name = (isText ? label : /^io\.debezium\.time\.((?:Micro|Nano)\w+)$/.exec(schema?.name ?? "")?.[1]) ?? "";
+  const time = LOGICAL_TIMES.get(name);
+  if (time === undefined || (isText && value.endsWith("infinity"))) return null;
+  const count = isText ? time.countOf(value) : typeof value === "bigint" || Number.isInteger(value) ? value : null;
+  if (count === null) return null;
+  const units = BigInt(count as number | bigint);
+  if (name === "Date") return units * BigInt(DAY_MS);
+  const unitsPerMs = name.startsWith("Micro") ? 1_000n : name.startsWith("Nano") ? 1_000_000n : 1n;
+  return (units - (units < 0n ? unitsPerMs - 1n : 0n)) / unitsPerMs;
+}
 
 function readMs(data: SchemaAndValue, format: JavaDateFormat | null, scale: number): bigint {
   const { schema, value } = data;

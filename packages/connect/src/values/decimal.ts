@@ -3,7 +3,7 @@ import { formatDecimal, parseDecimal, rescaled } from "@vitrine/formats/decimal"
 import { twosComplement, unscaledOf } from "@vitrine/formats/decimal-bytes";
 import type { Schema } from "../plugin/schema.ts";
 
-function scaleOf({ parameters }: Schema): number {
+export function scaleOf({ parameters }: Schema): number {
   const text = parameters?.["scale"] ?? "";
   if (/^-?\d{1,5}$/.test(text)) return Number(text);
   throw new Error(`a Decimal schema needs an integer as its scale parameter, not ${JSON.stringify(text)}`);

@@ -40,18 +40,36 @@ export function isMembers(value: ConnectValue): value is Readonly<Record<string,
 
 /** Parses JSON without losing digits. Throws SyntaxError as `JSON.parse` does. */
 export function parseJson(text: string): ConnectValue {
-  const parsed = JSON.parse(text) as ConnectValue;
-  if (hasOnlySafeNumbers(parsed) && !hasRoundedFraction(text)) return parsed;
+  return parseKeeping(text, isRounded, false);
+}
+
+function parseKeeping(text: string, isKept: (literal: string) => boolean, hasMore: boolean): ConnectValue {
+  if (!hasMore) {
+    const parsed = JSON.parse(text) as ConnectValue;
+    if (hasOnlySafeNumbers(parsed) && !hasRoundedFraction(text)) return parsed;
+  }
   return parseWithNumbers(text, (source, double, holder, name) => {
-    if (isRounded(source)) keepDigits(holder, name, source);
+    if (isKept(source)) keepDigits(holder, name, source);
     return exactInteger(source, double) ?? double;
   }) as ConnectValue;
 }
 
-/** A schemaless key or value. Unlike `parseJson`, it also keeps the digits of a document that is a single number. */
-export function parseJsonData(text: string): SchemaAndValue {
-  const data = { schema: null, value: parseJson(text) };
-  return typeof data.value === "number" && isRounded(text.trim()) ? keepDigits(data, "value", text.trim()) : data;
+/**
+ * A schemaless key or value. Unlike `parseJson`, it also keeps the digits of a document that is a single number. With
+ * `keepsZeros`, so it does for 12.50 and 0.0000001, which a double prints as 12.5 and 1e-7.
+ */
+export function parseJsonData(text: string, keepsZeros = false): SchemaAndValue {
+  const isKept = keepsZeros ? isRespelled : isRounded;
+  const data = { schema: null, value: parseKeeping(text, isKept, keepsZeros && MAY_LOSE_ZEROS.test(text)) };
+  return typeof data.value === "number" && isKept(text.trim()) ? keepDigits(data, "value", text.trim()) : data;
+}
+
+const MAY_LOSE_ZEROS = /\.\d*0(?:[,\]}]|$)|(?:^|[:,[])-?0\.0{6}/;
+
+/** Only a float has a negative zero, and `jsonOf` writes it. */
+function isRespelled(literal: string): boolean {
+  const double = Number(literal);
+  return literal.includes(".") ? String(double) !== literal && !Object.is(double, -0) : isRounded(literal);
 }
 
 /** A double holds 15 digits. A fraction with more has at least 8 on one side of its point, or a negative exponent. */

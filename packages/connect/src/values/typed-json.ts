@@ -1,4 +1,4 @@
-/** The JSON of a value with a schema, as Kafka's JsonConverter writes it. */
+/** The JSON of a value with a schema: as Kafka's JsonConverter writes it, or with readable decimals and times. */
 import { ownValue } from "@vitrine/core";
 import { type ConnectValue, DECIMAL, type Schema, type SchemaAndValue } from "../plugin/schema.ts";
 import { decimalText } from "./decimal.ts";
@@ -6,22 +6,22 @@ import { exactDigits, hasExactDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
 import { isList, jsonOf, parseJson } from "./json-value.ts";
 import { shortestFloat32 } from "./numbers.ts";
+import { isDecimal, isPlaceholderList, isTime, readableText, type ValueForms } from "./readable-text.ts";
 import { checked, type Defaults } from "./typed-value.ts";
 
-export interface JsonOptions {
+export interface JsonOptions extends ValueForms {
   readonly defaults: Defaults;
-  /** Decimals are numbers instead of base64. */
-  readonly numericDecimals: boolean;
 }
 
 export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
   const { schema, value } = data;
   const digits = typeof value === "number" ? exactDigits(data, "value") : undefined;
   if (!schema) return digits ?? jsonOf(value);
-  const { isPlain, hasDecimal, hasFloat32, hasPairs } = traitsOf(schema);
+  const traits = traitsOf(schema);
   // One pass over the value is enough for most records.
   if (
-    isPlain &&
+    traits.isPlain &&
+    !(traits.hasTime && options.isoTimes === true) &&
     digits === undefined &&
     fitsSchema(schema, value, options.defaults !== "null") &&
     !hasExactDigits(value)
@@ -29,14 +29,21 @@ export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
     return JSON.stringify(value);
   const valid = checked(schema, value, options.defaults, digits);
   if (digits !== undefined && schema.type === "float64") return digits;
-  return hasPairs || hasFloat32 || (hasDecimal && options.numericDecimals)
-    ? written(schema, valid, options)
-    : jsonOf(valid);
+  return written(schema, valid, options);
+}
+
+/** Whether `jsonOf` would write some part of the schema's values in another form. */
+function hasOwnForm({ hasPairs, hasFloat32, hasDecimal, hasTime }: Traits, options: JsonOptions): boolean {
+  if (hasDecimal && (options.numericDecimals || options.plainDecimals === true)) return true;
+  return hasPairs || hasFloat32 || (hasTime && options.isoTimes === true);
 }
 
 function written(schema: Schema | undefined, value: ConnectValue, options: JsonOptions, digits?: string): string {
-  if (schema?.type === "float32" && typeof value === "number") return jsonOf(shortestFloat32(value));
-  if (schema === undefined || value === null || typeof value !== "object") return digits ?? jsonOf(value);
+  if (schema === undefined || value === null || !hasOwnForm(traitsOf(schema), options)) return digits ?? jsonOf(value);
+  const text = readableText(schema, value, options);
+  if (text !== null) return isDecimal(schema) ? text : `"${text}"`;
+  if (schema.type === "float32" && typeof value === "number") return jsonOf(shortestFloat32(value));
+  if (typeof value !== "object" || (isList(value) && isPlaceholderList(value))) return digits ?? jsonOf(value);
   if (value instanceof Uint8Array)
     return schema.name === DECIMAL && options.numericDecimals ? decimalText(schema, value) : jsonOf(value);
   if (isList(value))
@@ -65,6 +72,7 @@ interface Traits {
   /** `JSON.stringify` correctly writes every value that fits the schema. */
   readonly isPlain: boolean;
   readonly hasDecimal: boolean;
+  readonly hasTime: boolean;
   readonly hasFloat32: boolean;
   /** It has a map whose keys are not strings, which is written as an array of pairs. */
   readonly hasPairs: boolean;
@@ -76,7 +84,7 @@ const TRAITS = new WeakMap<Schema, Traits>();
 function traitsOf(schema: Schema): Traits {
   let traits = TRAITS.get(schema);
   if (traits !== undefined) return traits;
-  const { type, name, items, keys, values, fields = [] } = schema;
+  const { type, items, keys, values, fields = [] } = schema;
   const inner = [items, keys, values, ...fields.map((field) => field.schema)].flatMap((of) =>
     of ? [traitsOf(of)] : [],
   );
@@ -84,7 +92,8 @@ function traitsOf(schema: Schema): Traits {
   const isUntyped = (type === "array" && items === undefined) || (type === "map" && values === undefined);
   traits = {
     isPlain: type !== "bytes" && !isUntyped && !hasPairs && inner.every((of) => of.isPlain),
-    hasDecimal: name === DECIMAL || inner.some((of) => of.hasDecimal),
+    hasDecimal: isDecimal(schema) || inner.some((of) => of.hasDecimal),
+    hasTime: isTime(schema) || inner.some((of) => of.hasTime),
     hasFloat32: type === "float32" || inner.some((of) => of.hasFloat32),
     hasPairs,
   };

@@ -5,16 +5,19 @@ import { decimalText } from "./decimal.ts";
 import { exactDigits } from "./exact-digits.ts";
 import { base64Of } from "./json-value.ts";
 import { shortestFloat32 } from "./numbers.ts";
+import { readableText, type ValueForms } from "./readable-text.ts";
 import { dataJson } from "./typed-json.ts";
 
 export const DAY_MS = 86_400_000;
 
 /** Structs, maps and arrays are JSON. */
-export function valueText(data: SchemaAndValue): string {
+export function valueText(data: SchemaAndValue, forms: ValueForms = { numericDecimals: false }): string {
   const { schema, value } = data;
   if (typeof value === "string") return value;
+  const readable = schema && readableText(schema, value, forms);
+  if (readable) return readable;
   if (value instanceof Uint8Array) return schema?.name === DECIMAL ? decimalText(schema, value) : base64Of(value);
-  if (typeof value === "object") return dataJson(data, { defaults: "absent", numericDecimals: false });
+  if (typeof value === "object") return dataJson(data, { ...forms, defaults: "absent" });
   if (typeof value === "boolean") return String(value);
   if (schema?.name === DATE) return dateText("yyyy-MM-dd", Number(value) * DAY_MS);
   if (schema?.name === TIME) return value === DAY_MS ? "24:00:00.000Z" : dateText("HH:mm:ss.SSS'Z'", Number(value));

@@ -1,11 +1,10 @@
 /** Formats values as CSV rows (RFC 4180) in which spreadsheets execute no formulas. */
-import type { SchemaAndValue } from "@vitrine/connect/plugin";
+import type { SchemaAndValue, ValueForms } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";
-import { exactValue, memberOf } from "../exact-bytes.ts";
-import type { DecimalFormat } from "../numeric-decimals.ts";
+import { exactValue, memberOf, wellFormed } from "../exact-bytes.ts";
 
 export function headerRow(columns: readonly string[], separator: string): string {
-  return columns.map((name) => cell({ value: name }, separator)).join(separator);
+  return columns.map((name) => textCell(name, separator)).join(separator);
 }
 
 /** Throws if the value is not an object, or has a field that is not a column. */
@@ -13,7 +12,7 @@ export function valueRow(
   data: SchemaAndValue,
   columns: readonly string[],
   separator: string,
-  decimals: DecimalFormat,
+  forms: ValueForms,
 ): string {
   const { value } = data;
   if (!isMembers(value))
@@ -25,16 +24,19 @@ export function valueRow(
     throw new Error(
       `the field ${unknown} is not one of the columns ${columns.join(", ")}; list all columns in csv.columns`,
     );
-  return columns.map((name) => cell(memberOf(data, name), separator, decimals)).join(separator);
+  return columns.map((name) => cell(memberOf(data, name), separator, forms)).join(separator);
 }
 
-function cell(data: SchemaAndValue, separator: string, decimals?: DecimalFormat): string {
+function cell(data: SchemaAndValue, separator: string, forms: ValueForms): string {
   if (data.value === null) return "";
-  // An empty string differs from null.
-  if (data.value === "") return '""';
-  const text = exactValue(data, decimals);
-  if (typeof text !== "string") return quoted(escapeFormula(Buffer.from(text).toString("base64")), separator);
-  return quoted(typeof data.value === "string" ? escapeFormula(text) : text, separator);
+  if (typeof data.value === "string") return textCell(data.value, separator);
+  const text = exactValue(data, forms);
+  return quoted(typeof text === "string" ? text : escapeFormula(Buffer.from(text).toString("base64")), separator);
+}
+
+/** An empty string differs from null. */
+function textCell(text: string, separator: string): string {
+  return text === "" ? '""' : quoted(escapeFormula(wellFormed(text)), separator);
 }
 
 /** Prevents formula injection: after an apostrophe, spreadsheets treat a cell as text. Numbers are unchanged. */

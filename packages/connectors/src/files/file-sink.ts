@@ -12,7 +12,7 @@ import { cellsOf } from "@vitrine/formats/csv";
 import { withoutMark } from "@vitrine/formats/files";
 import { Deletions, NULL_VALUES_SETTING, rejectTruncate } from "../deletions.ts";
 import { exactValue } from "../exact-bytes.ts";
-import { DECIMAL_FORMAT, type DecimalFormat, jsonWithDecimals } from "../numeric-decimals.ts";
+import { FORM_SETTINGS, type FormConfig, formsOf, sinkJson } from "../value-forms.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { AppendLog } from "./append-log.ts";
 import { AppendedFile } from "./appended-file.ts";
@@ -23,13 +23,12 @@ import { isTransient } from "./found-files.ts";
 const HEADER_BYTES_MAX = 64 * 1024;
 const LINE_BREAK = Buffer.from("\n");
 
-interface FileSinkConfig {
+interface FileSinkConfig extends FormConfig {
   readonly file: string;
   readonly format: "lines" | "ndjson" | "csv";
   readonly "csv.separator.char": string;
   readonly "csv.columns": readonly string[];
   readonly "behavior.on.null.values": string | null;
-  readonly "decimal.format": DecimalFormat;
 }
 
 class FileSinkTask implements SinkTask {
@@ -114,14 +113,14 @@ class FileSinkTask implements SinkTask {
   }
 
   #line(data: SchemaAndValue, columns: readonly string[]): string | Uint8Array {
-    const decimals = this.#config["decimal.format"];
+    const forms = formsOf(this.#config);
     switch (this.#config.format) {
       case "lines":
-        return exactValue(data, decimals);
+        return exactValue(data, forms);
       case "ndjson":
-        return jsonWithDecimals(data, decimals);
+        return sinkJson(data, forms);
       case "csv":
-        return valueRow(data, columns, this.#separator, decimals);
+        return valueRow(data, columns, this.#separator, forms);
     }
   }
 
@@ -169,7 +168,7 @@ export const fileSink = defineSink({
       doc: "The columns of a new file; by default the fields of the first record.",
       default: [],
     },
-    "decimal.format": DECIMAL_FORMAT,
+    ...FORM_SETTINGS,
   },
   // One task only, because the writes of several would interleave.
   plan: () => [{}],

@@ -1,6 +1,6 @@
 /** The settings of Aiven's HTTP sink: each that routes or changes data is implemented or rejected. */
 import { type ConfigOf, type SettingDefs, type SettingFault, unsupportedSetting } from "@vitrine/connect/plugin";
-import { DECIMAL_FORMAT } from "../numeric-decimals.ts";
+import { FORM_SETTINGS } from "../value-forms.ts";
 import { checkHeaders, checkUrl } from "./http-call.ts";
 import { OAUTH2_SETTINGS } from "./oauth2.ts";
 import { checkSecret } from "./webhook-signature.ts";
@@ -85,7 +85,7 @@ export const HTTP_SINK_SETTINGS = {
     default: "\n",
     group: "Batches",
   },
-  "decimal.format": DECIMAL_FORMAT,
+  ...FORM_SETTINGS,
   ...OAUTH2_SETTINGS,
   "http.proxy.host": unsupportedSetting("the sink connects to the server directly"),
   "http.ssl.trust.all.certs": unsupportedSetting(TRUST, "false"),

@@ -131,7 +131,7 @@ test("IO8 bodies and keys in the URL keep every digit", async () => {
     "/${key}",
   );
   expect(requests.map(({ url, body }) => `${url} ${body.toString()}`)).toEqual([
-    `/12.50 ${TYPED_JSON.BASE64}`,
+    `/12.50 ${TYPED_JSON.READABLE}`,
     `/${LONG_FRACTION} ${LONG_FRACTION}`,
   ]);
 });

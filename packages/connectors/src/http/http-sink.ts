@@ -4,7 +4,7 @@ import type { SinkContext, SinkRecord, SinkTask, TopicOffset, TopicPartition } f
 import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
 import { Deletions, rejectTruncate } from "../deletions.ts";
 import { exactBytes, exactValue } from "../exact-bytes.ts";
-import { jsonWithDecimals } from "../numeric-decimals.ts";
+import { formsOf, keyFormsOf, sinkJson } from "../value-forms.ts";
 import { fillAddress } from "./address-template.ts";
 import { type HttpResponse, headersOf, httpCall, outcome } from "./http-call.ts";
 import { HTTP_SINK_SETTINGS, type HttpSinkConfig, validateHttpSink } from "./http-sink-settings.ts";
@@ -128,7 +128,7 @@ class HttpSinkTask implements SinkTask {
     if (config["http.url"].includes("${key}")) rejectTruncate(batch[0]!);
     const url = fillAddress(config["http.url"], (name) => {
       if (name === "topic") return topic;
-      return key.value === null ? "" : exactValue(key);
+      return key.value === null ? "" : exactValue(key, keyFormsOf(config));
     });
     if (isNull) return { method: "DELETE", url, body: null };
     const values = batch.map((record) => this.#bodyOf(record));
@@ -146,7 +146,8 @@ class HttpSinkTask implements SinkTask {
   #bodyOf({ value: data }: SinkRecord): Uint8Array {
     const { schema, value } = data;
     const isRaw = typeof value === "string" || (value instanceof Uint8Array && schema?.name !== DECIMAL);
-    return isRaw ? exactBytes(data) : Buffer.from(jsonWithDecimals(data, this.#config["decimal.format"]));
+    const forms = formsOf(this.#config);
+    return isRaw ? exactBytes(data, forms) : Buffer.from(sinkJson(data, forms));
   }
 
   #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpResponse> {

@@ -11,7 +11,7 @@ import type {
 import { defineSink } from "@vitrine/connect/plugin";
 import { Deletions, NULL_VALUES_SETTING, rejectTruncate } from "../deletions.ts";
 import { exactBytes, textOrBytes } from "../exact-bytes.ts";
-import { DECIMAL_FORMAT } from "../numeric-decimals.ts";
+import { FORM_SETTINGS, type FormConfig, formsOf, keyFormsOf } from "../value-forms.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
 import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt } from "./mqtt-settings.ts";
 import { isValidTopic } from "./topic-filters.ts";
@@ -43,7 +43,7 @@ const CONFIG = {
     doc: "The broker retains the last message of each topic for later subscribers.",
     default: false,
   },
-  "decimal.format": DECIMAL_FORMAT,
+  ...FORM_SETTINGS,
 } as const satisfies SettingDefs;
 
 type Config = ConfigOf<typeof CONFIG>;
@@ -88,8 +88,8 @@ class MqttSinkTask implements SinkTask {
         if (this.#isByKey || record.value.value === null) rejectTruncate(record);
         // Without a key, a null value deletes nothing.
         if (record.key.value !== null) this.#deletions.check(record);
-        const payload = exactBytes(record.value, this.#config["decimal.format"]);
-        messages.push({ topic: topicOf(this.#config["mqtt.topic"], record), payload });
+        const payload = exactBytes(record.value, formsOf(this.#config));
+        messages.push({ topic: topicOf(this.#config["mqtt.topic"], record, this.#config), payload });
       } catch (error) {
         rejected.push({ record, error: error as Error });
       }
@@ -122,9 +122,9 @@ class MqttSinkTask implements SinkTask {
   }
 }
 
-function topicOf(template: string, record: SinkRecord): string {
+function topicOf(template: string, record: SinkRecord, config: FormConfig): string {
   const topic = template.replaceAll(/\$\{(topic|key)\}/g, (_placeholder, name) => {
-    const text = name === "topic" ? record.topic : textOrBytes(exactBytes(record.key));
+    const text = name === "topic" ? record.topic : textOrBytes(exactBytes(record.key, keyFormsOf(config)));
     if (typeof text === "string") return text;
     throw new Error(`the key 0x${text.toString("hex", 0, 50)} is not UTF-8, which an MQTT topic requires`);
   });

@@ -38,6 +38,12 @@ export const postgresSource = defineSource({
   version: "1.0",
   type: "source",
   schemaHeader: typeHeader,
+  converterDefaults: {
+    "decimal.handling.mode": { "decimal.format": "BASE64" },
+    "time.precision.mode": { "time.format": "NUMERIC" },
+    // Readers recognize a placeholder by its bytes, and converters know only the default one.
+    "unavailable.value.placeholder": { "decimal.format": "BASE64", "time.format": "NUMERIC" },
+  },
   afterTransforms: withoutStaleExactValues,
   doc: "Captures every row change in PostgreSQL, as Debezium does.",
   config: POSTGRES_SETTINGS,

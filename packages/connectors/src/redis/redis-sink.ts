@@ -8,11 +8,12 @@ import type {
   SinkTask,
   TopicOffset,
   TopicPartition,
+  ValueForms,
 } from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
 import { Deletions, rejectTruncate } from "../deletions.ts";
 import { exactBytes, memberOf } from "../exact-bytes.ts";
-import { DECIMAL_FORMAT, type DecimalFormat } from "../numeric-decimals.ts";
+import { FORM_SETTINGS, formsOf, keyFormsOf } from "../value-forms.ts";
 import {
   isRecordError,
   openRedis,
@@ -57,7 +58,7 @@ const CONFIG = {
     max: 2_000_000_000,
     importance: "low",
   },
-  "decimal.format": DECIMAL_FORMAT,
+  ...FORM_SETTINGS,
   "behavior.on.null.values": {
     type: "string",
     doc: "Except for SET and HSET, a tombstone is ignored, or is an error. Unset: an error, unless it follows its delete event.",
@@ -183,15 +184,15 @@ function commandNameOf(config: Config): string {
 
 function commandsOf({ topic, key, value: data }: SinkRecord, config: Config): readonly RedisCommand[] {
   const { value } = data;
-  const decimals = config["decimal.format"];
-  const bytesOf = (of: SchemaAndValue) => exactBytes(of, decimals);
+  const forms = formsOf(config);
+  const bytesOf = (of: SchemaAndValue) => exactBytes(of, of === key ? keyFormsOf(config) : forms);
   const name = commandNameOf(config);
   const base = (config["redis.keyspace"] ?? config["redis.key"]).replaceAll("${topic}", () => topic);
   const ttlS = name === "PUBLISH" ? -1 : config["redis.key.ttl"];
   const expiry = (target: string | Buffer) => (ttlS > 0 ? [["EXPIRE", target, String(ttlS)]] : []);
   if (name !== "SET" && name !== "HSET") {
     if (name !== "XADD") return [[name, base, bytesOf(data)], ...expiry(base)];
-    const fields = isMembers(value) ? fieldsOf(data, decimals) : [bytesOf(key), bytesOf(data)];
+    const fields = isMembers(value) ? fieldsOf(data, forms) : [bytesOf(key), bytesOf(data)];
     if (fields.length === 0)
       throw new Error("the record's value has only null fields, but a stream entry needs a field");
     return [[name, base, "*", ...fields], ...expiry(base)];
@@ -201,16 +202,16 @@ function commandsOf({ topic, key, value: data }: SinkRecord, config: Config): re
   if (value === null) return [["DEL", own]];
   if (name === "SET") return [[name, own, bytesOf(data)], ...expiry(own)];
   if (!isMembers(value)) throw new Error("the record's value is not an object, which redis.command=HSET requires");
-  const fields = fieldsOf(data, decimals);
+  const fields = fieldsOf(data, forms);
   // Deleting the old hash removes the fields that the record no longer has.
   return [["DEL", own], ...(fields.length === 0 ? [] : [[name, own, ...fields], ...expiry(own)])];
 }
 
 /** Names and values in turn, without the null ones. */
-function fieldsOf(data: SchemaAndValue, decimals: DecimalFormat): Buffer[] {
+function fieldsOf(data: SchemaAndValue, forms: ValueForms): Buffer[] {
   return Object.keys(data.value ?? {}).flatMap((name) => {
     const member = memberOf(data, name);
-    return member.value === null ? [] : [exactBytes({ value: name }), exactBytes(member, decimals)];
+    return member.value === null ? [] : [exactBytes({ value: name }, forms), exactBytes(member, forms)];
   });
 }
 

@@ -1,8 +1,8 @@
 /** Serializes records into the bytes of an object. */
 import { gzipSync } from "node:zlib";
-import type { SchemaAndValue } from "@vitrine/connect/plugin";
+import { type SchemaAndValue, type ValueForms, valueForms } from "@vitrine/connect/plugin";
 import { exactBytes } from "../exact-bytes.ts";
-import { jsonWithDecimals } from "../numeric-decimals.ts";
+import { sinkJson } from "../value-forms.ts";
 import { shown } from "./record-time.ts";
 import type { S3Config } from "./s3-settings.ts";
 
@@ -31,18 +31,18 @@ export interface ObjectFormat {
   project?<One extends Prepared>(records: readonly One[]): readonly One[];
 }
 
+const formsOf = (config: S3Config): ValueForms => valueForms(config["json.decimal.format"], config["time.format"]);
+
 export function jsonFormat(config: S3Config): ObjectFormat {
-  const decimals = config["json.decimal.format"];
-  return separated(config, ".json", "application/x-ndjson", "\n", (data) =>
-    Buffer.from(jsonWithDecimals(data, decimals)),
-  );
+  const forms = formsOf(config);
+  return separated(config, ".json", "application/x-ndjson", "\n", (data) => Buffer.from(sinkJson(data, forms)));
 }
 
 export function byteArrayFormat(config: S3Config): ObjectFormat {
   const separator = unescaped(config["format.bytearray.separator"]);
   return separated(config, config["format.bytearray.extension"], "application/octet-stream", separator, (data) => {
     const { value } = data;
-    if (value instanceof Uint8Array || typeof value === "string") return exactBytes(data);
+    if (value instanceof Uint8Array || typeof value === "string") return exactBytes(data, formsOf(config));
     throw new Error(`ByteArrayFormat writes bytes, not ${shown(value)}; set value.converter=ByteArrayConverter`);
   });
 }

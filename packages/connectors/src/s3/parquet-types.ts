@@ -2,9 +2,9 @@
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { checked, DATE, DECIMAL, isMembers, jsonOf, parseJson, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { formatDecimal, SCALE_MAX } from "@vitrine/formats/decimal";
 import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import type { SchemaElement } from "hyparquet-writer";
-import { decimalDigits } from "../numeric-decimals.ts";
 import { epochNanosOf } from "../time-text.ts";
 import { shown } from "./record-time.ts";
 
@@ -33,6 +33,11 @@ const INFINITE = new Map([
   [9_223_372_036_825_200_000n, INT64_MAX],
   [-9_223_372_036_832_400_000n, -INT64_MAX],
 ]);
+
+/** A very large scale is written as an exponent, so that a small value cannot become a huge string. */
+function decimalDigits(unscaled: bigint, scale: number): string {
+  return scale < 0 || scale > SCALE_MAX ? `${unscaled}E${-scale}` : formatDecimal({ unscaled, scale });
+}
 
 function wholeNumber(value: ConnectValue, bits: number): bigint | undefined {
   if (typeof value !== "bigint" && !Number.isInteger(value)) return undefined;

@@ -1,7 +1,7 @@
 /** The settings of Confluent's S3 sink: each that selects, routes or changes data is implemented or rejected. */
 import type { ConfigOf, SettingDefs, SettingFault } from "@vitrine/connect/plugin";
 import { javaDateFormatError, unsupportedSetting } from "@vitrine/connect/plugin";
-import { DECIMAL_FORMAT } from "../numeric-decimals.ts";
+import { DECIMAL_FORMAT, TIME_FORMAT } from "../value-forms.ts";
 
 const PARTITIONERS = [
   "DefaultPartitioner",
@@ -101,6 +101,7 @@ export const S3_SETTINGS = {
     hidden: true,
   },
   "json.decimal.format": DECIMAL_FORMAT,
+  "time.format": TIME_FORMAT,
   "format.bytearray.extension": { type: "string", doc: "Extension of ByteArrayFormat.", default: ".bin", ...NAMES },
   "format.bytearray.separator": {
     type: "string",

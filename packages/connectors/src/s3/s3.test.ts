@@ -346,6 +346,6 @@ test("IO8 JSON keeps every digit, and ByteArrayFormat neither encodes a Decimal 
   const bytes = await start({ "format.class": "ByteArrayFormat", "flush.size": "1" });
   await bytes.put([{ value: { value: "\uD800" } }, { value: PRICE }]);
   await bytes.stop();
-  expect(bodies().map(String)).toEqual([`${TYPED_JSON.BASE64}\n${LONG_FRACTION}\n`, "12.50\n"]);
+  expect(bodies().map(String)).toEqual([`${TYPED_JSON.READABLE}\n${LONG_FRACTION}\n`, "12.50\n"]);
   expect(bytes.reported.map(({ error }) => error.message)).toEqual([expect.stringContaining("unpaired surrogate")]);
 });

@@ -70,7 +70,8 @@ const SETTINGS = {
   "replace.null.with.default": {
     type: "boolean",
     doc: "Whether a null column of a rewritten row becomes its default value.",
-    default: true,
+    default: false,
+    earlierDefault: true,
   },
   "add.source.fields": unsupportedSetting("use add.fields"),
   "operation.header": unsupportedSetting("use add.headers=op", "false"),

@@ -103,6 +103,17 @@ test.each<[string, Schema, ConnectValue]>([
   expect([reader.schema, reader.read("1970-01-01 08:59:59.999998")]).toEqual([schema, value]);
 });
 
+test.each([
+  ["timestamp", "UTC", "1970-01-01 00:00:00.000001", "MicroTimestamp", 1],
+  ["timestamp", "UTC", "infinity", "MicroTimestamp", 9_223_372_036_825_200_000n],
+  ["timestamp", "Asia/Tokyo", "1970-01-01 09:00:00.5", "ZonedTimestamp", "1970-01-01T00:00:00.500000Z"],
+  ["timestamptz", "UTC", "0044-03-15 12:00:00+00 BC", "ZonedTimestamp", "-0043-03-15T12:00:00.000000Z"],
+  ["timestamptz", "UTC", "-infinity", "ZonedTimestamp", "-infinity"],
+])("by default, a %s in %s is exact: %s", (type, zone, text, name, value) => {
+  const { schema, read } = readerOf("postgresql", type, { "db.timezone": zone });
+  expect([schema.name, read(text)]).toEqual([`io.debezium.time.${name}`, value]);
+});
+
 test("a date ignores db.timezone", () => {
   const { schema, read } = readerOf("postgresql", "date", { "db.timezone": "Asia/Tokyo" });
   expect([schema, read("1970-01-03")]).toEqual([logical("int32", DATE), 2]);
@@ -111,8 +122,8 @@ test("a date ignores db.timezone", () => {
 test("a time keeps its microseconds, or reports its exact text (IO144)", () => {
   const truncated: string[] = [];
   const times = ["00:00:01.002", "00:00:01.002003"];
-  const millis = readerOf("postgresql", "time", {}, truncated);
-  const micros = readerOf("postgresql", "time", { "timestamp.granularity": "nanos_long" }, truncated);
+  const millis = readerOf("postgresql", "time", { "vitrine.defaults": "0.6" }, truncated);
+  const micros = readerOf("postgresql", "time", {}, truncated);
   expect([millis.schema, ...times.map(millis.read)]).toEqual([logical("int32", TIME), 1002, 1002]);
   expect([micros.schema, micros.read(times[1]!)]).toEqual([logical("int64", "io.debezium.time.MicroTime"), 1_002_003]);
   expect(truncated).toEqual([times[1]]);

@@ -2,6 +2,7 @@
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { decimalBytes } from "@vitrine/formats/decimal-bytes";
+import { LOGICAL_TIMES } from "@vitrine/formats/logical-time";
 import type { ColumnType, Database, SqlValue } from "../database.ts";
 import { epochUsOf } from "../time-zone.ts";
 import { floorDivide, isSameNumber, parseTimeUs, timestampText, timeText } from "../value-text.ts";
@@ -92,7 +93,7 @@ export function columnReader(
   if (type === "numeric" || type === "decimal") return numeric(column, options.config["numeric.mapping"]);
   if (type === "date") return DAYS;
   if (type === "time") return timeOfDay(options);
-  if (isTimestampType(type)) return timestamp(options);
+  if (isTimestampType(type)) return timestamp(options, type);
   if (dialect === "postgresql") return POSTGRES.get(type) ?? TEXT;
   if (type === "" || type === "any") return null;
   if (type.startsWith("bool")) return BOOLEAN;
@@ -150,8 +151,29 @@ function timeOfDay(options: ReaderOptions): ColumnReader {
   };
 }
 
-function timestamp(options: ReaderOptions): ColumnReader {
+/** Debezium's types, which have microseconds and tell an instant from a local time. */
+function exactTimestamp(zone: string, type: string): ColumnReader {
+  const { textOf, countOf } = LOGICAL_TIMES.get("MicroTimestamp")!;
+  const microseconds = (value: Value) =>
+    value === "infinity" || value === "-infinity" ? countOf(value)! : epochUsOf(value, zone);
+  // With `db.timezone`, a local time is an instant too.
+  if (type !== "timestamptz" && zone === "UTC")
+    return {
+      schema: { type: "int64", name: "io.debezium.time.MicroTimestamp", version: 1 },
+      read: (value) => integer("int64").read(microseconds(value)),
+    };
+  return {
+    schema: { type: "string", name: "io.debezium.time.ZonedTimestamp", version: 1 },
+    read(value) {
+      const [seconds, fraction = ""] = textOf(microseconds(value)).split(".");
+      return seconds!.endsWith("infinity") ? seconds! : `${seconds}.${fraction.padEnd(6, "0")}Z`;
+    },
+  };
+}
+
+function timestamp(options: ReaderOptions, type: string): ColumnReader {
   const { "timestamp.granularity": granularity, "db.timezone": zone } = options.config;
+  if (granularity === null) return exactTimestamp(zone, type);
   if (granularity === "connect_logical")
     return {
       schema: { type: "int64", name: TIMESTAMP, version: 1 },

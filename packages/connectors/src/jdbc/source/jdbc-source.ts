@@ -139,6 +139,7 @@ export const jdbcSource = defineSource({
   config: SOURCE_SETTINGS,
   validate: validateJdbcSource,
   schemaHeader: typeHeader,
+  converterDefaults: { "timestamp.granularity": { "time.format": "NUMERIC" } },
   afterTransforms: withoutStaleExactValues,
   plan(config, maxTasks) {
     const count = config.query === "" ? Math.min(maxTasks, config["table.whitelist"].length || maxTasks) : 1;

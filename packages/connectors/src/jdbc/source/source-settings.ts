@@ -126,8 +126,9 @@ export const SOURCE_SETTINGS = {
   },
   "timestamp.granularity": {
     type: "string",
-    doc: "The form of timestamps in records; connect_logical has only milliseconds.",
-    default: "connect_logical",
+    doc: "Selects one of Confluent's forms of timestamps; connect_logical has only milliseconds. Unset: exact.",
+    default: null,
+    earlierDefault: "connect_logical",
     oneOf: [
       "connect_logical",
       "micros_long",

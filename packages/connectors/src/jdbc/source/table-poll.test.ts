@@ -165,7 +165,7 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
   test("microseconds go to the header of their own row, with one warning (IO144)", async () => {
     const times = ["000001", "001000", "000003"].map((fraction) => `2020-01-01 00:00:00.${fraction}`);
     const setup = `${TABLE}; INSERT INTO t VALUES ${times.map((time) => `(1, '${time}')`).join()}`;
-    const { levels, poll } = await start(create(setup), "bulk");
+    const { levels, poll } = await start(create(setup), "bulk", { "timestamp.granularity": "connect_logical" });
     const exact = (await poll()).map(({ headers, value }) => exactValuesOf(headers!, value.value));
     expect([exact, levels]).toEqual([[[["at", times[0]]], null, [["at", times[2]]]], ["warn"]]);
   });

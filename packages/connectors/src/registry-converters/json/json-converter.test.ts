@@ -49,8 +49,9 @@ test.each<[Schema | null, ConnectValue, Settings, string]>([
   [MONEY, hex("04e2"), {}, '"BOI="'],
   [MONEY, hex("04e2"), { "decimal.format": "numeric" }, "12.50"],
   [{ ...MONEY, default: hex("7fffffffffffffffff") }, null, { "decimal.format": "NUMERIC" }, "23611832414348226068.47"],
-  [WITH_DEFAULT, null, {}, "5"],
-  [WITH_DEFAULT, null, { "replace.null.with.default": "false" }, "null"],
+  [WITH_DEFAULT, null, {}, "null"],
+  [WITH_DEFAULT, null, { "vitrine.defaults": "0.6" }, "5"],
+  [WITH_DEFAULT, null, { "replace.null.with.default": "true" }, "5"],
 ])("IO97 written exactly: %j", async (schema, value, settings, json) => {
   expect(await write(schema, value, settings)).toBe(`{"a":${json}}`);
 });

@@ -1,4 +1,5 @@
 /** The settings that only Confluent's JSON Schema converter has. */
+import { DEFAULTS } from "@vitrine/connect/plugin";
 import { flagOf } from "../converter-settings.ts";
 
 export interface JsonOptions {
@@ -19,7 +20,8 @@ export function readJsonOptions(settings: ReadonlyMap<string, string>): JsonOpti
   return {
     isDecimalNumeric: format.toUpperCase() === "NUMERIC",
     replacesNull:
-      flagOf(settings, "replace.null.with.default", true) && !flagOf(settings, "ignore.default.for.nullables", false),
+      flagOf(settings, "replace.null.with.default", settings.get(DEFAULTS) === "0.6") &&
+      !flagOf(settings, "ignore.default.for.nullables", false),
     allowsAdditionalProperties: flagOf(settings, "object.additional.properties", true),
     closesTables: settings.get("object.additional.properties") === undefined,
     validatesReads: flagOf(settings, "json.fail.invalid.schema", false),
