@@ -24,6 +24,10 @@ const UNGATED = new Map<string, string>([
   ["sql-property sql.semantics", "a stored plan has its semantics, and the property is still accepted"],
   ["sql-field resultPartitions", "an older server ignores it, and trusts every topic"],
   ["sql-field sourcePartitionCounts", "an older server works without it, as for the queries of 0.5.0"],
+  [
+    "transform io.debezium.transforms.ExtractNewRecordState drop.truncates",
+    "an older worker always drops them, and runs no connector that has the new default",
+  ],
   ["version sql VIEW_FORMAT_VERSION 2", "a view is one server's cache"],
   ["version sql VIEW_FORMAT_VERSION 3", "a view is one server's cache"],
 ]);

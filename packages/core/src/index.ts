@@ -49,7 +49,7 @@ export * from "./text.ts";
 export * from "./topic-name.ts";
 export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
-export { SCHEMA_ID_HEADERS, schemaIdHeader, TRUNCATE_HEADER, TYPE_HEADERS } from "./schema-id-header.ts";
+export { SCHEMA_ID_HEADERS, schemaIdHeader, CHANGE_HEADER, TRUNCATE_HEADER, TYPE_HEADERS } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
 export * from "./host-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";

@@ -11,6 +11,12 @@ export const TYPE_HEADERS = { key: "__vitrine.key.types", value: "__vitrine.valu
  */
 export const TRUNCATE_HEADER = "__vitrine.truncate";
 
+/**
+ * What a sink still needs of a change event that was unwrapped: `OP:TS_MS:SCHEMA.TABLE`, such as
+ * `u:1700000000000:public.orders`. A part that the event lacks is empty.
+ */
+export const CHANGE_HEADER = "__vitrine.change";
+
 /** If the header is repeated, the last one wins, as in Confluent's Java deserializers. */
 export function schemaIdHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],

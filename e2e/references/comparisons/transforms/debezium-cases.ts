@@ -78,7 +78,7 @@ function unwrapCase(pick: Picker): Case {
   });
   const dropped = envelope({ type: "array", items: STRING }, pick.one(["[]", '["region"]', '["id","a","missing"]']));
   return makeCase("ExtractNewRecordState", {
-    step: { name: "io.debezium.transforms.ExtractNewRecordState", settings },
+    step: { name: "io.debezium.transforms.ExtractNewRecordState", settings: { ...settings, "drop.truncates": "true" } },
     key: KEY,
     headers: pick.one([[], [["unchanged", dropped]]]),
     ...changeEvent(pick, { id: { type: "int32" }, region: TEXT, a: a.schema, b: b.schema }, row, "ccruuddt"),

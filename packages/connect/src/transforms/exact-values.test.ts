@@ -85,7 +85,7 @@ test("CN56 ExtractNewRecordState unwraps a schemaless change event, and passes o
   const step: Step = ["ExtractNewRecordState", { "add.fields": "op,table,id,unknown", "add.headers": "ts_ms" }];
   expect(await apply(event("c", `{"id":${LONG}}`), step)).toMatchObject({
     text: `{"id":${LONG},"__op":"c","__table":"t","__id":null}`,
-    headers: [{ key: "__ts_ms", value: 5 }],
+    headers: [{ key: "__vitrine.change" }, { key: "__ts_ms", value: 5 }],
   });
   expect((await apply('{"op":"c","after":1}', step))?.text).toBe('{"op":"c","after":1}');
 });
@@ -128,3 +128,29 @@ test("CN56 EventRouter routes a schemaless change event", async () => {
     timestampMs: 5,
   });
 });
+
+const change = (op: string, after: string) =>
+  `{"before":null,"after":${after},"source":{"schema":"public","table":"t"},"op":"${op}","ts_ms":5}`;
+
+test("CN56a an unwrapped event names its change, and a truncate has only headers", async () => {
+  const unwrap: Step = ["ExtractNewRecordState"];
+  expect((await apply(change("u", "{}"), unwrap))?.headers).toMatchObject([
+    { key: "__vitrine.change", value: "u:5:public.t" },
+  ]);
+  expect(await apply(change("t", "null"), unwrap)).toMatchObject({
+    key: { value: null },
+    text: null,
+    headers: [{ value: "t:5:public.t" }, { key: "__vitrine.truncate", value: "table=public.t" }],
+  });
+  const routed = apply(change("t", "null"), ["ExtractNewRecordState", { "route.by.field": "region" }]);
+  await expect(routed).rejects.toMatchObject({ fatal: true, message: expect.stringContaining("drop.truncates") });
+});
+
+test.each([{ "drop.truncates": "true" }, { "vitrine.defaults": "0.6" }])(
+  "CN56a with %j, the output is Debezium's",
+  async (settings) => {
+    const unwrap: Step = ["ExtractNewRecordState", settings];
+    expect(await apply(change("t", "null"), unwrap)).toBeNull();
+    expect((await apply(change("u", "{}"), unwrap))?.headers).toEqual([]);
+  },
+);

@@ -1,8 +1,10 @@
 /** Debezium's "unwrap" transform: a change event becomes the row after the change. */
+import { CHANGE_HEADER, TRUNCATE_HEADER, ownValue } from "@vitrine/core";
 import type { Entry } from "../../values/exact-digits.ts";
+import { isMembers } from "../../values/json-value.ts";
 import { kindOf } from "../../values/typed-value.ts";
 import type { ConnectHeader, ConnectRecord } from "../../plugin/record.ts";
-import type { Schema, SchemaAndValue, SchemaField } from "../../plugin/schema.ts";
+import type { ConnectValue, Schema, SchemaAndValue, SchemaField } from "../../plugin/schema.ts";
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "../../plugin/setting.ts";
 import { defineTransform } from "../../plugin/transform.ts";
 import { fieldRenamer } from "../fields.ts";
@@ -21,6 +23,7 @@ import { hasField, isEnvelope } from "./envelope.ts";
 
 const NAME = "ExtractNewRecordState";
 const STRING: Schema = { type: "string" };
+const NOTHING: SchemaAndValue = { schema: null, value: null };
 const DELETED: SchemaField = { field: "__deleted", schema: { type: "string", optional: true } };
 
 const checkReferences = (text: string) =>
@@ -45,6 +48,12 @@ const SETTINGS = {
     type: "boolean",
     doc: "The older setting for tombstones; true if only delete.handling.mode is set.",
     default: null,
+  },
+  "drop.truncates": {
+    type: "boolean",
+    doc: "Drops truncate events and adds no header for sinks, as Debezium does. Copies then keep truncated rows.",
+    default: false,
+    earlierDefault: true,
   },
   "add.fields": {
     type: "list",
@@ -99,20 +108,58 @@ export const extractNewRecordState = defineTransform({
       if (event.value === null)
         return keepsTombstones ? { ...record, headers: [...record.headers, ...tombstoneHeaders] } : null;
       if (!isEnvelope(event)) return record;
+      const change = config["drop.truncates"] ? null : changeOf(event);
+      const headers = change === null ? record.headers : [...record.headers, changeHeader(change)];
+      const added = () => resolve(headerReferences, event).map(([name, data]) => headerOf(name, data));
+      if (change?.op === "t") return truncateRecord({ ...record, headers: [...headers, ...added()] }, change, config);
       const after = fieldOf(event, "after", NAME, true);
       const isDelete = after.value === null;
       const row = isDelete ? fieldOf(event, "before", NAME, true) : after;
       // A truncate event has neither row.
       if (row.value === null || (isDelete && deletes === "drop")) return null;
-      const added = resolve(headerReferences, event).map(([name, data]) => headerOf(name, data));
       let value: SchemaAndValue;
       if (!isDelete || deletes === "rewrite") value = buildRow(event, row, isDelete);
-      else value = deletes === "tombstone" ? after : { schema: null, value: null };
+      else value = deletes === "tombstone" ? after : NOTHING;
       const topic = routedTopic(row, config["route.by.field"]) ?? record.topic;
-      return dropFields({ ...record, topic, value, headers: [...record.headers, ...added] });
+      return dropFields({ ...record, topic, value, headers: [...headers, ...added()] });
     };
   },
 });
+
+/** Each part is empty if the event lacks it. */
+interface Change {
+  readonly op: string;
+  readonly sentMs: string;
+  readonly table: string;
+}
+
+function changeOf({ value: event }: SchemaAndValue): Change {
+  const member = (of: ConnectValue, name: string) => (isMembers(of) ? (ownValue(of, name) ?? null) : null);
+  const text = (of: ConnectValue, name: string) => {
+    const value = member(of, name);
+    return typeof value === "object" ? "" : String(value);
+  };
+  const source = member(event, "source");
+  const table = [text(source, "schema"), text(source, "table")].filter(Boolean).join(".");
+  return { op: text(event, "op"), sentMs: text(event, "ts_ms"), table };
+}
+
+function changeHeader({ op, sentMs, table }: Change): ConnectHeader {
+  return { key: CHANGE_HEADER, schema: STRING, value: `${op}:${sentMs}:${table}` };
+}
+
+/** CN56a. Debezium's own truncate lacks the header. It is in only one partition, so it gets a header without an id. */
+function truncateRecord(record: ConnectRecord, { table }: Change, config: Config): ConnectRecord {
+  if (config["route.by.field"] !== "") {
+    const message =
+      `${NAME}: ${table} was truncated, but route.by.field has sent its rows to other topics; remove them from ` +
+      "their copies, and set drop.truncates=true";
+    throw Object.assign(new Error(message), { fatal: true });
+  }
+  const hasHeader = record.headers.some(({ key }) => key === TRUNCATE_HEADER);
+  const header = { key: TRUNCATE_HEADER, schema: STRING, value: new URLSearchParams({ table }).toString() };
+  return { ...record, key: NOTHING, value: NOTHING, headers: hasHeader ? record.headers : [...record.headers, header] };
+}
 
 /** The current setting takes precedence over the two older ones. */
 function deleteHandling(config: Config) {
