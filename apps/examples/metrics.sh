@@ -13,11 +13,7 @@ store)
   "connector.class": "JdbcSink",
   "topics": "metrics",
   "connection.url": "sqlite:$(realpath "${2:-metrics.db}")",
-  "insert.mode": "upsert",
-  "pk.mode": "record_key",
-  "pk.fields": "place",
-  "auto.create": "true",
-  "auto.evolve": "true"
+  "pk.fields": "place"
 }
 END
   ;;

@@ -106,11 +106,7 @@ withProgram("postgres", (program) => {
   }
 
   async function createSink(format: string, settings: Settings, copy: Copy): Promise<void> {
-    const common = {
-      "topics.regex": `${format}\\..*`,
-      "insert.mode": "upsert",
-      "delete.enabled": "true",
-    };
+    const common = { "topics.regex": `${format}\\..*` };
     const url =
       copy.kind === "sqlite"
         ? `jdbc:sqlite:${copy.path}?journal_mode=wal&synchronous=off`
@@ -124,15 +120,10 @@ withProgram("postgres", (program) => {
         ? {
             "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector",
             "collection.name.format": "${source.table}",
-            "primary.key.mode": "record_key",
-            "schema.evolution": "basic",
           }
         : {
             "connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector",
             "table.name.format": "${source.table}",
-            "pk.mode": "record_key",
-            "auto.create": "true",
-            "auto.evolve": "true",
           };
     await create(`${format}-${copy.kind}`, { "connection.url": url, ...common, ...own, ...settings });
   }
@@ -243,6 +234,9 @@ withProgram("postgres", (program) => {
     await createSink("flat", { ...routing("flat\\.shop\\.(.*)"), "table.name.format": "${topic}" }, copy);
     await untilStreaming(CONVERTERS.size + 1);
     await run(changes(seededRandom(SEED + 1), CHANGES_PER_PHASE));
+    for (const table of copied) await expectEqual(table, copy, ["flat", "flat-created"]);
+
+    await run([`TRUNCATE ${copied.join()}`, ...changes(seededRandom(SEED + 2), CHANGES_PER_PHASE)]);
     for (const table of copied) await expectEqual(table, copy, ["flat", "flat-created"]);
   });
 });

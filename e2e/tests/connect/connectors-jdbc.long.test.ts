@@ -137,8 +137,11 @@ withProgram("postgres", (path) => {
       await expect(attempt({ "connection.url": url("?lock_timeout=10") })).rejects.toMatchObject(retriable);
       await holder.end();
       await expect(attempt({ "connection.user": "crowded" })).rejects.toMatchObject(retriable);
-      await expect(attempt({ "connection.user": "guest" })).rejects.toThrow("permission denied");
-      await expect(attempt({ "connection.user": "guest" })).rejects.not.toMatchObject(retriable);
+      const guest = { "connection.user": "guest" };
+      await expect(attempt(guest)).rejects.toThrow("GRANT USAGE ON SCHEMA _vitrine");
+      await query("GRANT USAGE ON SCHEMA _vitrine TO guest; GRANT ALL ON _vitrine.sink_progress TO guest");
+      await expect(attempt(guest)).rejects.toThrow("permission denied");
+      await expect(attempt(guest)).rejects.not.toMatchObject(retriable);
     });
 
     test("IO44 IO45 a value that its column would round or misread is rejected", async () => {

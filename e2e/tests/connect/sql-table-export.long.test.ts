@@ -1,4 +1,4 @@
-/** A SQL table with JSON keys in a JDBC sink with the default converters, and the advice that it gets (IO145b). */
+/** A SQL table with JSON keys in a JDBC sink with the default converters (IO42a, IO145b). */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { runSql } from "../../fixtures/http/sql-client.ts";
 
 const POLL = { timeout: 60_000, interval: 250 };
 
-test("keys that keep their quotes are a problem, whose advice removes them", async () => {
+test("the sink asks for the key column, and then stores one row per key, without quotes", async () => {
   const directory = mkdtempSync(join(tmpdir(), "vitrine-sql-export-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, "copy.db");
@@ -24,33 +24,14 @@ test("keys that keep their quotes are a problem, whose advice removes them", asy
      INSERT INTO sales VALUES ('EU', 1), ('EU', 2);`,
   );
   const connect = new ConnectClient(cluster.ready.connect);
-  const config = {
-    "connector.class": "JdbcSink",
-    topics: "REVENUE",
-    "connection.url": `sqlite:${path}`,
-    "insert.mode": "upsert",
-    "pk.mode": "record_key",
-    "pk.fields": "REGION",
-    "auto.create": "true",
-  };
+  const config = { "connector.class": "JdbcSink", topics: "REVENUE", "connection.url": `sqlite:${path}` };
   await connect.create("copy", config);
-  const rows = () => copy.prepare("SELECT REGION, TOTAL FROM REVENUE").raw().all();
-  const evidence = async () => {
-    const response = await cluster.fetch("/cluster/problems");
-    const { problems } = (await response.json()) as { problems: { kind: string; evidence: string[] }[] };
-    return problems.flatMap((one) => (one.kind === "connector-needs-action" ? one.evidence : [])).join();
-  };
-  await expect.poll(rows, POLL).toEqual([['"EU"', 3]]);
-  await expect.poll(evidence, POLL).toContain("with their quotes");
+  const status = async () => JSON.stringify((await connect.request("GET", "/connectors/copy/status")).body);
+  await expect.poll(status, POLL).toContain("name the key's columns in pk.fields");
 
-  const settings = (await evidence()).matchAll(/([\w.]+)=([\w.]+)/g).map(([, name, value]) => [name!, value!] as const);
-  await connect.request("PUT", "/connectors/copy/config", { ...config, ...Object.fromEntries(settings) });
-  await connect.request("PUT", "/connectors/copy/stop");
-  await connect.untilStates("copy", "STOPPED ");
-  // Offsets can be reset only after every task has ended.
-  await expect.poll(() => connect.request("DELETE", "/connectors/copy/offsets"), POLL).toMatchObject({ status: 200 });
-  copy.exec("DELETE FROM REVENUE");
-  await connect.request("PUT", "/connectors/copy/resume");
+  await connect.request("PUT", "/connectors/copy/config", { ...config, "pk.fields": "REGION" });
+  const rows = () => copy.prepare("SELECT REGION, TOTAL FROM REVENUE").raw().all();
   await expect.poll(rows, POLL).toEqual([["EU", 3]]);
-  await expect.poll(evidence, POLL).toBe("");
+  await runSql(cluster, "INSERT INTO sales VALUES ('EU', 4);");
+  await expect.poll(rows, POLL).toEqual([["EU", 7]]);
 });

@@ -42,18 +42,12 @@ withProgram("postgres", (program) => {
         SELECT ${key}, COUNT(*) AS n, SUM(price) AS total, FROM_UNIXTIME(MAX(ms)) AS latest
         FROM sales WINDOW ${window} GROUP BY ${key};`);
     const connect = new ConnectClient(cluster.ready.connect);
-    const sink = { "connector.class": "JdbcSink", "connection.url": url, "auto.create": "true" };
-    const keyless = { ...sink, topics: "BY_TEXT", "table.name.format": "changes" };
-    expect(await connect.request("PUT", "/connectors/changes/config", keyless)).toMatchObject({
-      status: 201,
-      body: { warnings: [expect.stringContaining("with pk.mode=none, a crash of a worker can repeat rows")] },
-    });
+    const sink = { "connector.class": "JdbcSink", "connection.url": url };
+    const keyless = { topics: "BY_TEXT", "table.name.format": "changes", "insert.mode": "insert" };
+    await connect.create("changes", { ...sink, ...keyless });
     await connect.create("rows", {
       ...sink,
       topics: TABLES.map(([name]) => name.toUpperCase()).join(),
-      "insert.mode": "upsert",
-      "pk.mode": "record_key",
-      "delete.enabled": "true",
       "quote.sql.identifiers": "never",
     });
     await client.query(`CREATE TABLE sales (city text, shop bigint, price numeric, ms bigint)`);

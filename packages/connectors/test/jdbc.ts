@@ -99,12 +99,17 @@ export const struct = (fields: Readonly<Record<string, Schema>>, more: Partial<S
 
 export interface RecordOptions {
   readonly topic?: string;
+  readonly topicId?: string;
   readonly partition?: number;
   readonly offset?: number;
   readonly headers?: Readonly<Record<string, ConnectValue>>;
   readonly schema?: Schema;
   readonly keySchema?: Schema;
   readonly lsn?: number;
+  /** The event's `ts_ms`. */
+  readonly sentMs?: number;
+  /** The source table, in the schema `public`. */
+  readonly table?: string;
 }
 
 export function record(key: ConnectValue, value: ConnectValue, options: RecordOptions = {}): SinkRecord {
@@ -116,7 +121,7 @@ export function record(key: ConnectValue, value: ConnectValue, options: RecordOp
     value: { schema, value },
     headers: Object.entries(headers).map(([name, content]) => ({ key: name, value: content })),
     timestampMs: 0,
-    original: { topic, partition, offset },
+    original: { topic, partition, offset, ...(options.topicId !== undefined && { topicId: options.topicId }) },
   };
 }
 
@@ -125,7 +130,9 @@ type Fields = Readonly<Record<string, ConnectValue>>;
 /** A change in Debezium's envelope, with the key field `id`. */
 export function event(op: string, id: ConnectValue, fields: Fields = {}, options: RecordOptions = {}): SinkRecord {
   const after = op === "d" || op === "t" ? null : { id, ...fields };
-  return record(op === "t" ? null : { id }, { op, after, source: { lsn: options.lsn ?? null } }, options);
+  const { lsn = null, sentMs = null, table } = options;
+  const source = { lsn, ...(table !== undefined && { schema: "public", table }) };
+  return record(op === "t" ? null : { id }, { op, after, source, ts_ms: sentMs }, options);
 }
 
 /** The two halves of a key change. */
@@ -144,6 +151,7 @@ export async function sinkTask<Defs extends SettingDefs>(
   url: string,
   settings: Settings = {},
   maxTasks = 1,
+  name = connector.name,
 ) {
   const config = configOf(connector.config, { "connection.url": url, ...settings });
   const [own] = await connector.plan!(config, maxTasks, undefined as never);
@@ -153,17 +161,16 @@ export async function sinkTask<Defs extends SettingDefs>(
     rejected: [] as SinkRecord[],
     reasons: [] as string[],
     logged: [] as string[],
-    problems: [] as readonly string[],
     onReport: async (): Promise<void> => undefined,
     put: async (...records: SinkRecord[]) => task.put(records),
   };
   await task.start!({
-    connector: connector.name,
+    connector: name,
     task: 0,
     signal: new AbortController().signal,
     log: (level, message) => void sink.logged.push(`${level}: ${message}`),
     reportConnection: () => undefined,
-    reportProblems: (problems) => void (sink.problems = problems),
+    reportProblems: () => undefined,
     async report(rejected, error) {
       sink.rejected.push(rejected);
       sink.reasons.push(error.message);

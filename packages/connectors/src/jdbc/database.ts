@@ -65,10 +65,18 @@ export interface Database {
   query(sql: string, values?: SqlRow): Promise<readonly SqlRow[]>;
   /** Reads a consistent result with bounded memory. One cursor can be open at a time. */
   openCursor(sql: string, values?: SqlRow): Promise<Cursor>;
+  isReadable(table: Table): Promise<boolean>;
+  /** The name of a table other than these with a row that refers to one of them; null: there is none. */
+  referrer(tables: readonly Table[]): Promise<string | null>;
+  /** Deletes all rows of tables that may refer to each other. */
+  deleteAll(tables: readonly Table[]): Promise<void>;
   /** Starts a transaction, which `COMMIT` or `ROLLBACK` ends. */
   begin(): Promise<void>;
   close(): Promise<void>;
 }
+
+/** Where the sinks store their progress. In SQLite, which has no schemas, the parts are joined by an underscore. */
+export const PROGRESS_TABLE = ["_vitrine", "sink_progress"] as const;
 
 export const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
 

@@ -120,7 +120,7 @@ test("the URL's account overrides the settings, and a failed login is not retrie
 
 test("both sinks log in with connection.password", async () => {
   await configure(null);
-  const db = await postgresDatabase(server, "CREATE TABLE t (id int)");
+  const db = await postgresDatabase(server, "CREATE TABLE t (id int PRIMARY KEY)");
   const [url, settings] = [`${db.url}&user=guarded`, { "connection.password": "secret" }];
   await (await sinkTask(jdbcSink, url, settings)).put(event("c", 1));
   await (await sinkTask(debeziumJdbcSink, url, settings)).put(event("c", 2));

@@ -58,11 +58,19 @@ const CONSTRAINTS = `
          EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid)
     FROM pg_class c WHERE oid = to_regclass($1)`;
 
+/** For each foreign key from another table: that table, and the condition for its rows that refer to any row. */
+const REFERENCES = `
+  SELECT conrelid::regclass, (SELECT string_agg(quote_ident(attname) || ' IS NOT NULL', ' AND ')
+                                FROM pg_attribute WHERE attrelid = conrelid AND attnum = ANY (conkey))
+    FROM pg_constraint, (SELECT array_agg(to_regclass(name)::oid) AS own FROM json_array_elements_text($1) name) given
+   WHERE contype = 'f' AND conparentid = 0 AND confrelid = ANY (own) AND conrelid <> ALL (own)`;
+
 const TABLES = `
   SELECT nspname, relname, CASE relkind WHEN 'r' THEN 'TABLE' WHEN 'p' THEN 'PARTITIONED TABLE' WHEN 'v' THEN 'VIEW'
                                         WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'FOREIGN TABLE' END
     FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
-   WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`;
+   WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_'
+     AND nspname NOT IN ('information_schema', '_vitrine') ORDER BY 1, 2`;
 
 export async function openPostgres(
   address: PostgresAddress,
@@ -146,9 +154,30 @@ class PostgresDatabase implements Database {
     };
   }
 
+  async isReadable({ sqlName }: Table): Promise<boolean> {
+    return (await this.query("SELECT 1 WHERE has_any_column_privilege($1, 'SELECT')", [sqlName])).length > 0;
+  }
+
+  async referrer(tables: readonly Table[]): Promise<string | null> {
+    const references = await this.query(REFERENCES, [JSON.stringify(tables.map(({ sqlName }) => sqlName))]);
+    for (const [name, condition] of references as readonly (readonly [string, string])[])
+      if ((await this.query(`SELECT 1 FROM ${name} WHERE ${condition} LIMIT 1`)).length > 0) return name;
+    return null;
+  }
+
+  /** Foreign keys are checked at the end of a statement, so there is only one. */
+  async deleteAll(tables: readonly Table[]): Promise<void> {
+    const [first, ...others] = tables.map(({ sqlName }) => `DELETE FROM ${sqlName}`);
+    const parts = others.map((statement, index) => `vitrine_deleted_${index} AS (${statement})`);
+    await this.execute(parts.length === 0 ? first! : `WITH ${parts.join(", ")} ${first}`);
+  }
+
   async begin(): Promise<void> {
-    // The source may have relied on deferred constraints within its own transactions.
-    await this.#client.query("BEGIN; SET CONSTRAINTS ALL DEFERRED");
+    // The source may have relied on deferred constraints within its own transactions. The timeout frees the locks of a
+    // task that hangs, for its successor.
+    await this.#client.query(
+      "BEGIN; SET CONSTRAINTS ALL DEFERRED; SET LOCAL idle_in_transaction_session_timeout = '60s'",
+    );
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import SqliteFile from "better-sqlite3";
 import type { SqliteAddress } from "./connection-url.ts";
 import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, SqlValue, Table } from "./database.ts";
-import { qualified } from "./database.ts";
+import { PROGRESS_TABLE, qualified, quoted } from "./database.ts";
 import type { ColumnKind } from "./field-type.ts";
 import { epochUsOf } from "./time-zone.ts";
 
@@ -81,8 +81,9 @@ class SqliteDatabase implements Database {
 
   async tables(): Promise<readonly ListedTable[]> {
     const sql = `SELECT name, upper(type) FROM sqlite_schema
-      WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' ORDER BY 1`;
-    return ((await this.query(sql)) as [string, string][]).map(([name, type]) => ({ schema: "", name, type }));
+      WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' AND name <> ? ORDER BY 1`;
+    const rows = (await this.query(sql, [PROGRESS_TABLE.join("_")])) as [string, string][];
+    return rows.map(([name, type]) => ({ schema: "", name, type }));
   }
 
   /** SQLite has no table ids; any schema change, or another file, may mean another table. */
@@ -131,6 +132,30 @@ class SqliteDatabase implements Database {
       },
       close: async () => void this.#file.exec("DROP TABLE temp.vitrine_polled"),
     };
+  }
+
+  async isReadable(): Promise<boolean> {
+    return true;
+  }
+
+  async referrer(tables: readonly Table[]): Promise<string | null> {
+    if (this.#file.pragma("foreign_keys", { simple: true }) === 0n) return null;
+    const own = new Set(tables.map(({ sqlName }) => sqlName.toLowerCase()));
+    const isOwn = (name: string) => own.has(quoted(name).toLowerCase());
+    const sql = `SELECT s.name, k."table", json_group_array(k."from")
+      FROM sqlite_schema s, pragma_foreign_key_list(s.name) k WHERE s.type = 'table' GROUP BY s.name, k.id`;
+    for (const [name, referred, columns] of (await this.query(sql)) as [string, string, string][]) {
+      if (isOwn(name) || !isOwn(referred)) continue;
+      const condition = (JSON.parse(columns) as string[]).map((one) => `${quoted(one)} IS NOT NULL`).join(" AND ");
+      if ((await this.query(`SELECT 1 FROM ${quoted(name)} WHERE ${condition} LIMIT 1`)).length > 0) return name;
+    }
+    return null;
+  }
+
+  async deleteAll(tables: readonly Table[]): Promise<void> {
+    // Until the end of the transaction.
+    if (tables.length > 1) this.#file.pragma("defer_foreign_keys = on");
+    for (const { sqlName } of tables) await this.execute(`DELETE FROM ${sqlName}`);
   }
 
   async begin(): Promise<void> {

@@ -1,5 +1,5 @@
-/** The same sink with the settings and defaults of Debezium's JDBC sink. */
-import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
+/** The same sink with the settings of Debezium's JDBC sink. */
+import { DEFAULTS, defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
 import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeErrors, tableFormatProblem } from "./sink-options.ts";
@@ -12,6 +12,7 @@ const NAMES = {
   createTables: "schema.evolution=basic",
   addColumns: "schema.evolution=basic",
   selectFields: "field.include.list",
+  skipDeletes: "set delete.enabled=false",
 };
 
 const TABLE_NAMING = unsupportedSetting(
@@ -57,8 +58,9 @@ export const debeziumJdbcSink = defineSink({
       type: "string",
       doc:
         "Where the primary key comes from: the record's key, value or headers, or its topic, partition and offset (kafka). " +
-        "With none, a crash can repeat rows.",
-      default: "none",
+        "Unset: the record's key for upserts, otherwise none.",
+      default: null,
+      earlierDefault: "none",
       oneOf: ["none", "kafka", "record_key", "record_value", "record_header"],
       importance: "high",
     },
@@ -70,8 +72,9 @@ export const debeziumJdbcSink = defineSink({
     ...SHARED_SETTINGS,
     "schema.evolution": {
       type: "string",
-      doc: "With basic, missing tables and columns are created.",
-      default: "none",
+      doc: "With basic, missing tables and columns are created. Unset: they are.",
+      default: null,
+      earlierDefault: "none",
       oneOf: ["none", "basic"],
       importance: "high",
     },
@@ -105,7 +108,7 @@ export const debeziumJdbcSink = defineSink({
   },
   plan: planTasks,
   task(config, own) {
-    const format = config["collection.name.format"];
+    const { "collection.name.format": format, "schema.evolution": evolution } = config;
     const options: SinkOptions = {
       connection: {
         address: parseConnectionUrl(config["connection.url"]),
@@ -113,17 +116,18 @@ export const debeziumJdbcSink = defineSink({
         password: config["connection.password"],
       },
       tableFormat: format === "${topic}" ? (config["table.name.format"] ?? format) : format,
-      replacesDotsInTopic: true,
+      topicInName: (topic) => topic.replaceAll(".", "_"),
       foldsNames: !config["quote.identifiers"],
       insertMode: config["insert.mode"],
       keyMode: config["primary.key.mode"],
       keyFields: config["primary.key.fields"],
       isWanted: fieldFilter(config["field.include.list"], config["field.exclude.list"]),
       isUnavailable: placeholderTest(config["unavailable.value.placeholder"]),
-      deletes: config["delete.enabled"] ? "apply" : "skip",
+      deletes: config["delete.enabled"] === false ? "skip" : "apply",
       truncates: config["truncate.enabled"],
-      createsTables: config["schema.evolution"] === "basic",
-      addsColumns: config["schema.evolution"] === "basic",
+      createsTables: evolution === null ? null : evolution === "basic",
+      addsColumns: evolution !== "none",
+      hasEarlierDefaults: config[DEFAULTS] === "0.6",
       names: NAMES,
     };
     return new JdbcSinkTask(options, own);

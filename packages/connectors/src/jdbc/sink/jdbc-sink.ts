@@ -1,7 +1,7 @@
 /** The sink with the settings of Confluent's JDBC sink. */
 import type { SettingFault } from "@vitrine/connect/plugin";
-import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
-import { parseConnectionUrl } from "../connection-url.ts";
+import { DEFAULTS, defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
+import { type DatabaseAddress, parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
 import { ReplicaTask, replicaErrors } from "../replica/replica-task.ts";
 import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeErrors, tableFormatProblem } from "./sink-options.ts";
@@ -14,7 +14,15 @@ const NAMES = {
   createTables: "auto.create=true",
   addColumns: "auto.evolve=true",
   selectFields: "fields.whitelist",
+  skipDeletes: "drop deletes with a transform",
 };
+
+/** To PostgreSQL, `shop.public.orders` is a table of the database `shop`. Elsewhere it becomes `shop_public_orders`. */
+function topicInName(topic: string, address: DatabaseAddress): string {
+  const parts = topic.split(".");
+  if (address.dialect === "sqlite" || parts.length < 3) return topic;
+  return parts.length === 3 && parts[0] === address.database ? topic : parts.join("_");
+}
 
 export const jdbcSink = defineSink({
   name: "JdbcSink",
@@ -41,8 +49,9 @@ export const jdbcSink = defineSink({
       type: "string",
       doc:
         "Where the primary key comes from: the record's key, its value, or its topic, partition and offset (kafka). " +
-        "With none, a crash can repeat rows.",
-      default: "none",
+        "Unset: the record's key for upserts, otherwise none.",
+      default: null,
+      earlierDefault: "none",
       oneOf: ["none", "kafka", "record_key", "record_value"],
       importance: "high",
     },
@@ -59,8 +68,18 @@ export const jdbcSink = defineSink({
       oneOf: ["insert", "upsert", "update", "replica"],
     },
     "fields.whitelist": { type: "list", doc: "The fields to write; by default all.", default: [] },
-    "auto.create": { type: "boolean", doc: "Creates missing tables.", default: false },
-    "auto.evolve": { type: "boolean", doc: "Adds missing columns.", default: false },
+    "auto.create": {
+      type: "boolean",
+      doc: "Creates missing tables. Unset: it does.",
+      default: null,
+      earlierDefault: false,
+    },
+    "auto.evolve": {
+      type: "boolean",
+      doc: "Adds missing columns. Unset: it does.",
+      default: null,
+      earlierDefault: false,
+    },
     "quote.sql.identifiers": {
       type: "string",
       doc: "With never, table and column names are case-insensitive and created in lower case.",
@@ -79,10 +98,10 @@ export const jdbcSink = defineSink({
     if (insertMode === "replica")
       return replicaErrors(config["connection.url"], {
         "table.name.format": config["table.name.format"] !== "${topic}",
-        "pk.mode": keyMode !== "none",
+        "pk.mode": keyMode !== null && keyMode !== "none",
         "fields.whitelist": config["fields.whitelist"].length > 0,
-        "auto.create": config["auto.create"],
-        "auto.evolve": config["auto.evolve"],
+        "auto.create": config["auto.create"] === true,
+        "auto.evolve": config["auto.evolve"] === true,
       });
     const errors: SettingFault[] = keyModeErrors({ ...config, "insert.mode": insertMode }, keyMode, fields, NAMES);
     if (keyMode === "record_value" && fields.length === 0)
@@ -94,20 +113,23 @@ export const jdbcSink = defineSink({
     const account = { user: config["connection.user"], password: config["connection.password"] };
     if (config["insert.mode"] === "replica") return new ReplicaTask(config["connection.url"], account);
     const wanted = new Set(config["fields.whitelist"]);
+    const address = parseConnectionUrl(config["connection.url"]);
+    const hasEarlierDefaults = config[DEFAULTS] === "0.6";
     const options: SinkOptions = {
-      connection: { address: parseConnectionUrl(config["connection.url"]), ...account },
+      connection: { address, ...account },
       tableFormat: config["table.name.format"],
-      replacesDotsInTopic: false,
+      topicInName: (topic) => (hasEarlierDefaults ? topic : topicInName(topic, address)),
       foldsNames: config["quote.sql.identifiers"] === "never",
       insertMode: config["insert.mode"],
       keyMode: config["pk.mode"],
       keyFields: config["pk.fields"],
       isWanted: (_topic, field) => wanted.size === 0 || wanted.has(field),
       isUnavailable: placeholderTest(config["unavailable.value.placeholder"]),
-      deletes: config["delete.enabled"] ? "apply" : "reject",
+      deletes: config["delete.enabled"] === false ? "reject" : "apply",
       truncates: config["truncate.enabled"],
       createsTables: config["auto.create"],
-      addsColumns: config["auto.evolve"],
+      addsColumns: config["auto.evolve"] ?? true,
+      hasEarlierDefaults,
       names: NAMES,
     };
     return new JdbcSinkTask(options, own);

@@ -9,15 +9,12 @@ interface Delivery {
   readonly hasLsn: boolean;
   /** Only a single task holds a half back for its partner. */
   readonly maxTasks: number;
-  /** Partitions fall behind each other. Otherwise only the halves of a key change swap places. */
-  readonly lags: boolean;
-  readonly retries: boolean;
 }
 
 type Choose = (count: number) => number;
 
 /** Each key has its own partition. */
-function history(pick: Choose, { hasLsn, lags }: Delivery) {
+function history(pick: Choose, { hasLsn }: Delivery) {
   const source = new Map<number, string>();
   const records: SinkRecord[] = [];
   for (let lsn = 1; lsn <= 24; lsn++) {
@@ -37,7 +34,7 @@ function history(pick: Choose, { hasLsn, lags }: Delivery) {
     if (isMove) records.push(...(pick(2) === 0 ? halves : halves.toReversed()));
     else records.push(event("u", id, { large }, at(id)));
   }
-  const queues = [...Map.groupBy(records, ({ partition }) => (lags ? partition : 0)).values()];
+  const queues = [...Map.groupBy(records, ({ partition }) => partition).values()];
   const arrived = records.map(() => {
     const open = queues.filter((queue) => queue.length > 0);
     return open[pick(open.length)]!.shift()!;
@@ -57,15 +54,15 @@ async function outcomes(delivery: Delivery, seeds: readonly number[]): Promise<s
     // Rolls its call back, so that the other records are written again.
     const invalid = () => event("c", -1, {}, { partition: 9, ...(delivery.hasLsn && { lsn: 99 }) });
     while (arrived.length > 0)
-      await sink.put(...arrived.splice(0, 1 + pick(12)), ...(delivery.retries && pick(3) === 0 ? [invalid()] : []));
+      await sink.put(...arrived.splice(0, 1 + pick(12)), ...(pick(3) === 0 ? [invalid()] : []));
     await sink.task.close!([0, 1, 2].map((partition) => ({ topic: "t", partition, deleted: true })));
     const rows = () => db.rows("SELECT * FROM t ORDER BY 1");
     const isExact = String(await rows()) === String(expected);
-    const isReported = sink.problems.length > 0 || sink.rejected.some(({ partition }) => partition !== 9);
+    const isReported = sink.rejected.some(({ partition }) => partition !== 9);
     results.push(`${isExact ? "exact" : "wrong"}, ${isReported ? "reported" : "silent"}`);
-    // The fix that the problem names: a snapshot.
+    // The fix that the error names: a snapshot.
     await sink.put(...expected.map((row) => row.split("|")).map(([id, large]) => event("r", +id!, { large: large! })));
-    expect([await rows(), sink.problems], `seed ${seed}`).toEqual([expected, []]);
+    expect(await rows(), `seed ${seed}`).toEqual(expected);
     await sink.task.stop!();
   }
   return results;
@@ -74,25 +71,15 @@ async function outcomes(delivery: Delivery, seeds: readonly number[]): Promise<s
 const FIRST_SEEDS = Array.from({ length: 12 }, (_, seed) => seed);
 
 test("a single task copies key changes exactly, however partitions lag (IO46)", async () => {
-  const results = await outcomes({ hasLsn: true, maxTasks: 1, lags: true, retries: true }, FIRST_SEEDS);
+  const results = await outcomes({ hasLsn: true, maxTasks: 1 }, FIRST_SEEDS);
   expect(new Set(results)).toEqual(new Set(["exact, silent"]));
-});
-
-test("a delete that follows its create leaves no values for a later key change (IO46)", async () => {
-  const results = await outcomes({ hasLsn: false, maxTasks: 1, lags: false, retries: false }, [33, 50]);
-  expect(results.join()).not.toContain("wrong");
-});
-
-test("a create whose old key's partition is ahead leaves that key's later row (IO46)", async () => {
-  const results = await outcomes({ hasLsn: true, maxTasks: 2, lags: true, retries: true }, [91, 97]);
-  expect(results.join()).not.toContain("wrong");
 });
 
 test.each([
   { hasLsn: true, maxTasks: 2 },
   { hasLsn: false, maxTasks: 1 },
-])("stale values of unpaired key changes are reported: %o (IO46a)", async (delivery) => {
-  // Without log positions, these take the saved row of another key change while no row has the old key.
-  const seeds = [...FIRST_SEEDS, 74, 104, 122, 154, 176];
-  expect(await outcomes({ ...delivery, lags: true, retries: true }, seeds)).not.toContain("wrong, silent");
+])("a key change that cannot be paired is rejected, and never takes stale values: %o (IO46)", async (delivery) => {
+  const results = await outcomes(delivery, [...FIRST_SEEDS, 33, 50, 74, 91, 97, 104, 122, 154, 176]);
+  expect(results).toContain("wrong, reported");
+  expect(results).not.toContain("wrong, silent");
 });

@@ -1,6 +1,6 @@
 /**
- * Changes that lack unchanged large values, and whose row does not exist. After a crash or a repeated snapshot that is
- * normal: the row was deleted later, and the delete is still to come. So they wait before they are rejected (IO46).
+ * Changes that lack unchanged large values, and whose row does not exist. That is normal when a source repeats changes:
+ * the row was deleted later, and the delete is still to come. So they wait before they are rejected (IO46).
  */
 import type { SinkRecord } from "@vitrine/connect/plugin";
 import { type RowStep, keyOf, rowId } from "./row-step.ts";
@@ -34,12 +34,14 @@ export class MissingRows {
       const one = { record, step, sinceMs: this.#lastStepMs };
       this.#waiting.add(one);
       this.#byRow.set(id, (this.#byRow.get(id) ?? new Set<Waiting>()).add(one));
-    } else if (step.type === "truncate") {
-      for (const one of this.#waiting) if (one.step.table.sqlName === step.table.sqlName) this.remove(one);
     } else if (step.kept.length === 0) {
       // The row is deleted or replaced, so its earlier changes no longer matter.
       for (const one of this.#byRow.get(id) ?? []) this.remove(one);
     }
+  }
+
+  trackTruncate(sqlName: string): void {
+    for (const one of this.#waiting) if (one.step.table.sqlName === sqlName) this.remove(one);
   }
 
   overdue(): readonly Waiting[] {

@@ -9,13 +9,15 @@ type Options = Partial<SinkOptions>;
 
 const OPTIONS: Options = {
   tableFormat: "${topic}",
+  topicInName: (topic) => topic,
+  insertMode: "upsert",
   keyMode: "record_key",
   keyFields: [],
   isWanted: (_, field) => field !== "unwanted",
   isUnavailable: (value) => value === "?",
   deletes: "apply",
   truncates: true,
-  names: { keyMode: "pk.mode", keyFields: "pk.fields", createTables: "", addColumns: "", selectFields: "" },
+  names: { keyMode: "pk.mode", keyFields: "pk.fields" } as SinkOptions["names"],
 };
 const DAY: Schema = { type: "int32", name: DATE };
 const STRING: Schema = { type: "string" };
@@ -37,6 +39,11 @@ test.each(["c", "u", "r"])("the operation %s writes the wanted fields of its new
   expect(changeOf(event(op, 1, { n: 2, large: "?", unwanted: 3 }, { lsn: 7 }))).toEqual({
     type: "write",
     table: "t",
+    insertMode: "upsert",
+    keyMode: "record_key",
+    isAmbiguous: false,
+    isHistory: false,
+    event: { isChange: true, op, table: null, sentMs: 0, truncateId: null },
     keys: [{ name: "id", type: null, value: 1 }],
     keyText: null,
     others: [{ name: "n", type: null, value: 2 }],
@@ -55,6 +62,47 @@ test("deletes and truncates follow the settings, and messages change nothing", (
   expect(typesWith({ truncates: false })).toEqual(["write", "delete", "delete", null, null]);
   expect(changeOf(event("t", null), { deletes: "reject" })).toMatchObject({ keys: [], others: [] });
   expectRejection(record(ID, null), { deletes: "reject" }, "delete.enabled");
+});
+
+test("a delete needs the record's key, and rows that have it", () => {
+  const byValue: Options = { keyMode: "record_value", keyFields: ["id"] };
+  expect(textOf(changeOf(event("d", 1), byValue).keys)).toBe("id=1");
+  expectRejection(record("a", null), byValue, "pk.mode=record_key");
+  expectRejection(event("d", 1), { keyMode: "kafka" }, "pk.mode=record_key");
+  expectRejection(record(null, { ...CREATE, op: "d" }), { insertMode: null, keyMode: null }, "primary key");
+});
+
+describe("modes that are not set (IO42a)", () => {
+  const UNSET: Options = { insertMode: null, keyMode: null };
+  const unwrapped = (op: string): RecordOptions => ({ headers: { "__vitrine.change": `${op}:5:public.t` } });
+  const window = { topic: "t", types: "", key: { K: "a" } };
+  const derived = { headers: { ...unwrapped("u").headers, "__vitrine.times": "t?" } };
+
+  test.each<[string, SinkRecord, Options, string]>([
+    ["a change event", event("u", 1), {}, "upsert record_key"],
+    ["an unwrapped one", record(ID, ID, unwrapped("u")), {}, "upsert record_key"],
+    ["one that Debezium has unwrapped", record('{"id":1}', ID, typed("id=int32")), {}, "upsert record_key"],
+    ["one with a schema", record(ID, ID, { schema: struct({}, { name: "t.Value" }) }), {}, "upsert record_key"],
+    ["a window", record("a", {}, { headers: { "__vitrine.window": window } }), {}, "upsert record_key"],
+    ["an insert into a table without a key", record(null, CREATE), {}, "insert none"],
+    ["a keyed event", record(ID, ID), {}, "insert none"],
+    ["an outbox event", record("a", ID, typed("id=int32")), {}, "insert none"],
+    ["a SQL stream of change events", record(ID, ID, derived), {}, "insert none"],
+    ["a keyed event", record("a", ID), { keyFields: ["k"] }, "upsert record_key"],
+    ["a keyed event", record(ID, ID), { insertMode: "update" }, "update record_key"],
+    ["a keyed event", record(ID, ID), { keyMode: "record_key" }, "insert record_key"],
+    ["a change event", event("u", 1), { keyMode: "record_value" }, "upsert record_value"],
+    ["a change event", event("u", 1), { keyMode: "kafka" }, "insert kafka"],
+    ["a change event", event("u", 1), { insertMode: "insert" }, "insert none"],
+  ])("%s, case %#", (_, given, options, modes) => {
+    const { insertMode, keyMode } = changeOf(given, { ...UNSET, ...options });
+    expect(`${insertMode} ${keyMode}`).toBe(modes);
+  });
+
+  test("an update without a key is rejected", () => {
+    for (const given of [record(null, { ...CREATE, op: "u" }), record(null, ID, unwrapped("u"))])
+      expectRejection(given, UNSET, "insert.mode=insert");
+  });
 });
 
 test.each<[string, ConnectValue, RecordOptions]>([
@@ -76,7 +124,7 @@ test("the table is named by the topic or by the source", () => {
   const bySource = { tableFormat: "${source.schema}.copy_${source.table}" };
   expect(tableOf(ID, { tableFormat: "fixed" })).toBe("fixed");
   expect(tableOf(null, {})).toBe("a.b");
-  expect(tableOf(ID, { tableFormat: "s.${topic}", replacesDotsInTopic: true })).toBe("s.a_b");
+  expect(tableOf(ID, { tableFormat: "s.${topic}", topicInName: () => "a_b" })).toBe("s.a_b");
   expect(tableOf(CREATE, bySource)).toBe("s.copy_u");
   expect(changeOf(record(ID, null), bySource)).toBeNull();
   expectRejection(record(ID, ID), bySource, "${source.schema}");
@@ -168,6 +216,10 @@ describe("keys", () => {
     ['{"id":5,"b":6}', "id=5", {}],
     ['{"b":6}', String.raw`id="{\"b\":6}"`, {}],
     ["{id", 'id="{id"', {}],
+    ['"EU"', 'id="EU"', { keySchema: STRING }],
+    ['"EU"', String.raw`id="\"EU\""`, {}],
+    ['"a" or "b"', String.raw`id:text="\"a\" or \"b\""`, { keySchema: STRING }],
+    ['"AP8="', 'id:bytes="AP8="', keyTypes("=bytes", STRING)],
     ["Struct{id=1}", 'id="Struct{id=1}"', {}],
     [1, 'id:date="1970-01-02"', { keySchema: DAY }],
     [ID, 'id:date="1970-01-02"', { keySchema: struct({ id: DAY }) }],
@@ -235,7 +287,6 @@ describe("windows (IO145)", () => {
     ["raw", { keyFields: ["WINDOWEND"] }, "WINDOWEND=2"],
     ["raw", { keyFields: ["bytes"] }, 'bytes="raw"'],
     [ID, {}, "id=1"],
-    ["raw", { keyMode: "none" }, ""],
   ])("the key %j with %j is %s", (key, options, keys) => {
     const change = changeOf(windowed(key, null), options);
     expect([textOf(change.keys), change.others]).toEqual([keys, []]);

@@ -20,7 +20,8 @@ import {
   typesFromList,
   typesFromSchema,
 } from "../type-headers.ts";
-import { RecordError, type SinkOptions } from "./sink-options.ts";
+import { type SourceEvent, modesOf, sourceEventOf } from "./source-event.ts";
+import { type InsertMode, type KeyMode, RecordError, type SinkOptions } from "./sink-options.ts";
 
 export interface Cell {
   readonly name: string;
@@ -40,6 +41,13 @@ export interface Cell {
 export interface RowChange {
   readonly type: "write" | "delete" | "truncate";
   readonly table: string;
+  readonly insertMode: InsertMode;
+  readonly keyMode: KeyMode;
+  /** It has a key, but nothing says whether it replaces the key's earlier record. */
+  readonly isAmbiguous: boolean;
+  /** Its row stays when the source deletes or replaces it. */
+  readonly isHistory: boolean;
+  readonly event: SourceEvent;
   readonly keys: readonly Cell[];
   /** The record's key, if it is a string. */
   readonly keyText: string | null;
@@ -63,6 +71,7 @@ const DIGITS: FieldType = { kind: "decimal", isArray: false, isEncoded: false, d
 const NONE: readonly Cell[] = [];
 /** The name that headers give to a key without fields. */
 const UNNAMED_KEY = "";
+const JSON_STRING = /^".*"$/s;
 const INTEGER_TEXT = /^-?\d+$/;
 
 /** What a record's schema and headers say about its row. */
@@ -78,7 +87,8 @@ interface RowFormat {
 /** null: the record changes no row. Throws if the record lacks what the settings require. */
 export function rowChange(record: SinkRecord, options: SinkOptions): RowChange | null {
   const envelope = isEnvelope(record.value) ? (record.value.value as Members) : null;
-  const type = changeTypeOf(record, envelope, options);
+  const event = sourceEventOf(record, envelope);
+  const type = changeTypeOf(event, options);
   if (type === null) return null;
   const source = envelope?.["source"] ?? null;
   const table = tableOf(record, source, options);
@@ -86,12 +96,23 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
 
   const format = formatOf(record, envelope);
   const cells = type === "write" ? rowCells(record, envelope, format) : NONE;
-  const keys = type === "truncate" ? NONE : keysOf(record, cells, format, options);
+  const modes = modesOf(record, event, isOfTable(record, event, format), options);
+  const { insertMode, keyMode } = modes;
+  const hasKey = record.key.value !== null;
+  const isAppended = keyMode === "none" || keyMode === "kafka";
+  let keys = NONE;
+  if (type === "write") keys = keysOf(record, cells, format, keyMode, options);
+  else if (type === "delete") keys = deletedKey(record, format, keyMode, options);
   const { others, unavailable } = nonKeyCells(record.topic, cells, keys, options);
-  const otherKey = options.keyMode === "record_key" ? otherKeyOf(record, type, keys) : null;
+  const otherKey = keyMode === "record_key" && type !== "truncate" ? otherKeyOf(record, type, keys) : null;
   return {
     type,
     table,
+    insertMode,
+    keyMode,
+    isAmbiguous: modes.isAmbiguous,
+    isHistory: isAppended ? hasKey || event.op === "u" : options.deletes !== "apply",
+    event,
     keys: keys.map(decoded),
     keyText: typeof record.key.value === "string" ? record.key.value : null,
     others,
@@ -103,17 +124,15 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
 }
 
 /** null: the record is skipped. */
-function changeTypeOf(record: SinkRecord, envelope: Members | null, options: SinkOptions): RowChange["type"] | null {
-  // Outside an envelope, a tombstone is a delete and any other value is a create.
-  const plainOperation = record.value.value === null ? "d" : "c";
-  switch (envelope === null ? plainOperation : envelope["op"]) {
+function changeTypeOf({ op }: SourceEvent, options: SinkOptions): RowChange["type"] | null {
+  switch (op) {
     // A create, an update, or a row that a snapshot has read.
     case "c":
     case "u":
     case "r":
       return "write";
     case "t":
-      return options.truncates ? "truncate" : null;
+      return options.truncates === false ? null : "truncate";
     case "d":
       if (options.deletes === "reject")
         throw new RecordError(
@@ -124,6 +143,17 @@ function changeTypeOf(record: SinkRecord, envelope: Members | null, options: Sin
       // Such as `m`, a logical decoding message, which belongs to no table.
       return null;
   }
+}
+
+/** Whether the record is a version of a table's row, as opposed to an event that happens to have a key. */
+function isOfTable(record: SinkRecord, event: SourceEvent, { times, window }: RowFormat): boolean {
+  // A SQL result can have the headers of its input.
+  if (window !== null || times !== null) return window !== null;
+  if (event.isChange) return true;
+  // Unwrapped by Debezium's own transform. The events of an outbox have a single key.
+  const { key, value, headers } = record;
+  const isCaptured = value.schema?.name?.endsWith(".Value") === true || typesFromHeader(headers, "value") !== null;
+  return isCaptured && objectIn(key.value) !== null;
 }
 
 function formatOf(record: SinkRecord, envelope: Members | null): RowFormat {
@@ -189,12 +219,12 @@ function isEnvelope({ schema, value }: SchemaAndValue): boolean {
 }
 
 function tableOf(record: SinkRecord, source: ConnectValue, options: SinkOptions): string | null {
-  const { tableFormat, replacesDotsInTopic } = options;
+  const { tableFormat, topicInName } = options;
   if (!tableFormat.includes("${")) return tableFormat;
   // A tombstone has no source, and follows a delete event that has one.
   if (record.value.value === null && tableFormat.includes("${source.")) return null;
   return tableFormat.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (placeholder, field?: string) => {
-    if (field === undefined) return replacesDotsInTopic ? record.topic.replaceAll(".", "_") : record.topic;
+    if (field === undefined) return topicInName(record.topic);
     const part = isMembers(source) ? ownValue(source, field) : undefined;
     if (typeof part === "string") return part;
     throw new RecordError(`the table name needs ${placeholder}, which only a record in Debezium's envelope has`);
@@ -313,9 +343,27 @@ function decoded(cell: Cell): Cell {
   }
 }
 
+/** A delete has no row, so only the record's key can identify it. */
+function deletedKey(record: SinkRecord, format: RowFormat, keyMode: KeyMode, options: SinkOptions): readonly Cell[] {
+  const { keyFields, names } = options;
+  const hasKeyFields = keyMode === "record_value" && keyFields.length > 0 && objectIn(record.key.value) !== null;
+  if (keyMode === "record_key" || hasKeyFields) return keysOf(record, NONE, format, "record_key", options);
+  const reason =
+    record.key.value === null
+      ? "it has no key; give the source table a primary key, or copy it with insert.mode=replica"
+      : `the table's rows do not have the record's key; set insert.mode=upsert and ${names.keyMode}=record_key`;
+  throw new RecordError(`the record deletes a row, but ${reason}. To keep deleted rows, ${names.skipDeletes}`);
+}
+
 /** The key columns, not yet decoded. */
-function keysOf(record: SinkRecord, cells: readonly Cell[], format: RowFormat, options: SinkOptions): readonly Cell[] {
-  const { keyMode, keyFields } = options;
+function keysOf(
+  record: SinkRecord,
+  cells: readonly Cell[],
+  format: RowFormat,
+  keyMode: KeyMode,
+  options: SinkOptions,
+): readonly Cell[] {
+  const { keyFields } = options;
   switch (keyMode) {
     case "none":
       return NONE;
@@ -356,7 +404,20 @@ function recordKey(record: SinkRecord, { origin, times }: RowFormat, options: Si
   if (keyFields.length !== 1)
     throw new RecordError(`the record's key is a single value; name its column in ${names.keyFields}`);
   const column = keyFields[0]!;
-  return [sqlTimeKey(record, column, times) ?? singleKey(record.key, column, types?.get(UNNAMED_KEY))];
+  // A key from JsonConverter has no schema, and has already lost its quotes.
+  const text = schema?.type === "string" && !options.hasEarlierDefaults ? stringIn(value) : null;
+  const key = text === null ? record.key : { value: text };
+  return [sqlTimeKey(record, column, times) ?? singleKey(key, column, types?.get(UNNAMED_KEY))];
+}
+
+/** The string that a text spells in JSON, such as EU for `"EU"`; null: it spells none (IO145b). */
+export function stringIn(text: ConnectValue): string | null {
+  if (typeof text !== "string" || !JSON_STRING.test(text)) return null;
+  try {
+    return JSON.parse(text) as string;
+  } catch {
+    return null;
+  }
 }
 
 /**

@@ -1,13 +1,15 @@
 /** A change bound to the columns of its table, and the SQL that applies it. */
-import { jsonOf } from "@vitrine/connect/plugin";
+import { type SinkRecord, jsonOf } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
 import { type Database, type SqlRow, type SqlValue, quoted } from "../database.ts";
 import type { Cell, RowChange } from "./row-change.ts";
-import type { SinkOptions } from "./sink-options.ts";
+import type { InsertMode, SinkOptions } from "./sink-options.ts";
 import type { TargetColumn, TargetTable } from "./table-shapes.ts";
 
 export interface RowStep {
-  readonly type: SinkOptions["insertMode"] | "delete" | "truncate";
+  readonly type: InsertMode | "delete";
+  /** An insert whose key is the record's offset. */
+  readonly skipsDuplicates: boolean;
   readonly table: TargetTable;
   /** The first `keyCount` are the key. */
   readonly columns: readonly TargetColumn[];
@@ -16,12 +18,16 @@ export interface RowStep {
   /** Columns that must keep their values. */
   readonly kept: readonly TargetColumn[];
   readonly otherKey: SqlRow | null;
-  readonly lsn: RowChange["lsn"];
+  /**
+   * What the halves of a key change share. Without a log position it is the partition: only there does a create follow
+   * its own delete for certain.
+   */
+  readonly pairing: string;
 }
 
-export function rowStep(change: RowChange, topic: string, table: TargetTable, options: SinkOptions): RowStep {
+export function rowStep(change: RowChange, record: SinkRecord, table: TargetTable, options: SinkOptions): RowStep {
   const { keys, otherKey, others, unavailable, origin, lsn } = table.hasJsonKeys ? withWholeKey(change) : change;
-  const type = change.type === "write" ? options.insertMode : change.type;
+  const type = change.type === "write" ? change.insertMode : "delete";
   const bound = (cell: Cell) => table.column(cell.name)!.bind(cell, origin);
   const columns = keys.map(({ name }) => table.column(name)!);
   const values = keys.map(bound);
@@ -38,14 +44,24 @@ export function rowStep(change: RowChange, topic: string, table: TargetTable, op
     for (const column of table.columns)
       if (
         isCleared(column) &&
-        options.isWanted(topic, column.name) &&
+        options.isWanted(record.topic, column.name) &&
         !columns.includes(column) &&
         !kept.includes(column)
       ) {
         columns.push(column);
         values.push(null);
       }
-  return { type, table, columns, keyCount: keys.length, values, kept, otherKey: otherKey?.map(bound) ?? null, lsn };
+  return {
+    type,
+    skipsDuplicates: change.keyMode === "kafka",
+    table,
+    columns,
+    keyCount: keys.length,
+    values,
+    kept,
+    otherKey: otherKey?.map(bound) ?? null,
+    pairing: otherKey === null ? "" : String(lsn ?? `partition ${record.original.partition}`),
+  };
 }
 
 function withWholeKey(change: RowChange): RowChange {
@@ -61,18 +77,17 @@ const isCleared = (column: TargetColumn) => column.isNullable && !column.hasDefa
 
 export const keyOf = ({ values, keyCount }: RowStep) => values.slice(0, keyCount);
 
-export const keyText = (value: SqlValue) =>
-  value instanceof Uint8Array ? Buffer.from(value).toString("hex") : String(value);
+const keyText = (value: SqlValue) => (value instanceof Uint8Array ? Buffer.from(value).toString("hex") : String(value));
 
 /** Identifies a row among those of all tables. */
 export function rowId(table: TargetTable, key: SqlRow): string {
   return JSON.stringify([table.sqlName, ...key.map(keyText)]);
 }
 
-/** The same for both halves of a key change. The log position distinguishes it from others between the same keys. */
+/** The same for both halves of a key change. */
 export function moveId(step: RowStep): string {
   const keys = step.type === "delete" ? [...keyOf(step), ...step.otherKey!] : [...step.otherKey!, ...keyOf(step)];
-  return rowId(step.table, [...keys, step.lsn]);
+  return rowId(step.table, [...keys, step.pairing]);
 }
 
 export const nameList = (columns: readonly TargetColumn[]) => columns.map(({ name }) => quoted(name)).join(", ");
@@ -83,8 +98,8 @@ export function equalities(database: Database, columns: readonly TargetColumn[],
 }
 
 /** Inserts, upserts or deletes `rowCount` rows that have the columns of `step`. */
-export function statementFor(database: Database, step: RowStep, rowCount: number, skipsDuplicates: boolean): string {
-  const { type, table, columns, keyCount } = step;
+export function statementFor(database: Database, step: RowStep, rowCount: number): string {
+  const { type, table, columns, keyCount, skipsDuplicates } = step;
   const rows = (text: (first: number) => string) =>
     Array.from({ length: rowCount }, (_, row) => `(${text(row * columns.length)})`);
   if (type === "delete")

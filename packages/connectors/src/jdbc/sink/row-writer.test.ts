@@ -34,7 +34,7 @@ async function start(created: Promise<TestDatabase>, settings: Settings = {}, ma
 describe.each(bothDialects(server))("$dialect", ({ create }) => {
   test("any history of changes leaves the source's rows (IO40, IO42, IO46)", async () => {
     const { sink, rows } = await start(create(TABLE), { "truncate.enabled": "true" });
-    const kinds = fc.constantFrom("write", "update", "delete", "move", "move, create first");
+    const kinds = fc.constantFrom("write", "update", "delete", "move");
     const histories = fc.array(fc.tuple(kinds, fc.nat(3), fc.nat(3)), { minLength: 15 });
     const property = fc.asyncProperty(histories, async (history) => {
       const source = new Map<number, { n: number; large: string }>();
@@ -49,8 +49,7 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
         const isMove = kind !== "update" && newId !== id && !source.has(newId);
         source.set(isMove ? newId : id, { ...row, n });
         if (!isMove) return [event("u", id, { n, ...KEPT })];
-        const halves = [movedTo(id, newId), movedFrom(id, newId, { n, ...KEPT })];
-        return kind === "move" ? halves : halves.toReversed();
+        return [movedTo(id, newId), movedFrom(id, newId, { n, ...KEPT })];
       });
       await sink.put(event("t", null), ...records);
       expect(await rows()).toEqual([...source].map(([id, { n, large }]) => `${id}|${n}|${large}`).toSorted());
@@ -147,7 +146,7 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     expect(await rows()).toEqual([]);
     await sink.put(movedFrom(1, 3, KEPT), movedFrom(2, 4, KEPT));
     expect(await rows()).toEqual(["3|null|a", "4|null|b"]);
-    await sink.put(event("d", 3), event("c", 1, { large: "c" }), movedFrom(1, 3, KEPT), movedTo(1, 3));
+    await sink.put(event("d", 3), event("c", 1, { large: "c" }), movedTo(1, 3), movedFrom(1, 3, KEPT));
     expect(await rows()).toEqual(["3|null|c", "4|null|b"]);
   });
 
@@ -159,29 +158,19 @@ describe.each(bothDialects(server))("$dialect", ({ create }) => {
     expect(await rows()).toEqual(["2|null|b"]);
   });
 
-  test("a create that is not paired with its delete leaves a later row with the old key (IO46)", async () => {
+  test("a create takes no values from a row that has the old key (IO46)", async () => {
     const { sink, rows } = await start(create(TABLE), {}, 2);
     await sink.put(movedTo(1, 2, { lsn: 8 }), event("c", 1, { n: 5, large: "later" }, { lsn: 9 }));
-    await sink.put(movedFrom(1, 2, { n: 6, ...KEPT }, { lsn: 8 }));
-    expect(await rows()).toEqual(["1|5|later", "2|6|later"]);
+    await sink.put(movedFrom(1, 2, { n: 6, ...KEPT }, { lsn: 8, partition: 1 }));
+    await sink.task.close!([{ topic: "t", partition: 1, deleted: true }]);
+    expect(await rows()).toEqual(["1|5|later", expect.stringContaining("tasks.max=1")]);
   });
 
-  test("a delete leaves no values for a later key change if its create came in an earlier call (IO46)", async () => {
+  test("without log positions, halves in different partitions are not paired (IO46)", async () => {
     const { sink, rows } = await start(create(`${TABLE}; INSERT INTO t VALUES (1, 1, 'a')`));
-    const [deleted, created] = [movedTo(1, 2), movedFrom(1, 2, KEPT)];
-    for (const one of [created, deleted, event("d", 2), event("c", 1, { large: "b" }), created, deleted])
-      await sink.put(one);
-    expect(await rows()).toEqual(["2|null|b"]);
-  });
-
-  test.each([
-    ["a unique column", "n int UNIQUE", "true"],
-    ["deletes that are not applied", "n int", "false"],
-  ])("an early create moves the old row if a copy would conflict with %s (IO46)", async (_, column, deletes) => {
-    const setup = `CREATE TABLE t (id int PRIMARY KEY, ${column}, large text); INSERT INTO t VALUES (1, 7, 'a')`;
-    const { sink, rows } = await start(create(setup), { "delete.enabled": deletes }, 2);
-    await sink.put(movedFrom(1, 2, { n: 7, ...KEPT }, { lsn: 8 }));
-    expect(await rows()).toEqual(["2|7|a"]);
+    await sink.put(movedTo(1, 2), movedFrom(1, 2, KEPT, { partition: 1 }));
+    await sink.task.close!([{ topic: "t", partition: 1, deleted: true }]);
+    expect(await rows()).toEqual([expect.stringContaining("REPLICA IDENTITY FULL")]);
   });
 
   test("a deleted row's values outlast a call that is rolled back", async () => {
@@ -217,8 +206,8 @@ describe("PostgreSQL", () => {
     const { db, sink } = await start(create(`${TABLE}; INSERT INTO t VALUES (8), (9)`));
     const upserts = [1, 2, 1].map((id, n) => event("c", id, { n }));
     await sink.put(...upserts, event("d", 8), event("d", 9), event("c", 3), event("c", 4, { n: 4 }));
-    // cmin counts the statements of the transaction xmin.
-    expect(await db.rows("SELECT id, n, cmin FROM t ORDER BY 1")).toEqual(["1|2|0", "2|1|0", "3|null|2", "4|4|3"]);
+    // cmin counts the statements of the transaction xmin. The first locks the progress.
+    expect(await db.rows("SELECT id, n, cmin FROM t ORDER BY 1")).toEqual(["1|2|1", "2|1|1", "3|null|3", "4|4|4"]);
     expect(await db.rows("SELECT DISTINCT xmin::text FROM t")).toHaveLength(1);
   });
 
@@ -271,9 +260,14 @@ describe("PostgreSQL", () => {
     await expect.poll(() => sessionsOf(db)).toEqual([]);
   });
 
-  test("a missing privilege fails the task, and inserting needs no other (IO48)", async () => {
+  test("a missing privilege fails the task, and a sink of 0.6 needs no other for inserting (IO48)", async () => {
     const db = await create("CREATE TABLE t (id text); CREATE ROLE writer LOGIN");
-    const settings = { "connection.user": "writer", "pk.mode": "record_key", "pk.fields": "id" };
+    const settings = {
+      "vitrine.defaults": "0.6",
+      "connection.user": "writer",
+      "pk.mode": "record_key",
+      "pk.fields": "id",
+    };
     const sink = await sinkTask(jdbcSink, db.url.replace("vitrine@", ""), settings);
     expect(await fatalMessage(sink.put(record("a", {})))).toContain("permission denied");
     await db.run("GRANT INSERT ON t TO writer");

@@ -3,12 +3,15 @@ import { type Settings, UPSERT, configOf, event, record, sinkTask, sqliteDatabas
 import { debeziumJdbcSink } from "./debezium-sink.ts";
 import { jdbcSink } from "./jdbc-sink.ts";
 
+const EARLIER = { "vitrine.defaults": "0.6" };
 const REPLICA = { "insert.mode": "replica", "connection.url": "postgresql://unopened/shop" };
 
 test.each<[Settings, string[]]>([
-  [{}, ["warning: pk.mode"]],
+  [{}, []],
   [UPSERT, []],
-  [{ "insert.mode": "update" }, ["pk.mode"]],
+  [{ "insert.mode": "update" }, []],
+  [{ "insert.mode": "update", "pk.mode": "none" }, ["pk.mode"]],
+  [{ "insert.mode": "insert", "delete.enabled": "true" }, ["delete.enabled"]],
   [{ "pk.mode": "kafka" }, []],
   [{ "pk.mode": "kafka", "pk.fields": "a,b,c" }, []],
   [{ "pk.mode": "kafka", "pk.fields": "a,b", "delete.enabled": "true" }, ["delete.enabled", "pk.fields"]],
@@ -19,11 +22,11 @@ test.each<[Settings, string[]]>([
   [{ ...REPLICA, "auto.evolve": "true" }, ["auto.evolve"]],
 ])("JdbcSink with %j reports %j", async (settings, expected) => {
   const errors = await jdbcSink.validate!(configOf(jdbcSink.config, settings));
-  expect(errors.map(({ setting, isWarning }) => (isWarning ? `warning: ${setting}` : setting))).toEqual(expected);
+  expect(errors.map(({ setting }) => setting)).toEqual(expected);
 });
 
 test.each<[Settings, string[]]>([
-  [{}, ["primary.key.mode"]],
+  [{}, []],
   [{ "primary.key.mode": "none", "insert.mode": "update" }, ["primary.key.mode"]],
   [{ "primary.key.mode": "kafka", "primary.key.fields": "a" }, ["primary.key.fields"]],
   [{ "primary.key.mode": "record_value", "field.include.list": "a", "insert.mode": "insert" }, []],
@@ -58,10 +61,31 @@ test.each([
   expect(() => configOf(debeziumJdbcSink.config, { [setting]: "other" })).toThrow(setting);
 });
 
-test("by default, both sinks only append to existing columns, and only JdbcSink rejects deletes", async () => {
+const BOTH_SINKS = [
+  ["JdbcSink", (url: string) => sinkTask(jdbcSink, url)],
+  ["DebeziumJdbcSink", (url: string) => sinkTask(debeziumJdbcSink, url)],
+] as const;
+
+test.each(BOTH_SINKS)("by default, %s makes an equal copy of change events (IO42a)", async (_, start) => {
+  const db = await sqliteDatabase();
+  const sink = await start(db.url);
+  await sink.put(event("r", 8), event("t", null), event("c", 1), event("c", 2), event("u", 1, { added: "a" }));
+  await sink.put(event("d", 2), record('{"id":2}', null));
+  expect([await db.rows("SELECT * FROM t"), sink.reasons]).toEqual([["1|a"], []]);
+});
+
+test.each(BOTH_SINKS)("by default, %s appends keyed events only to an existing table (IO42a)", async (_, start) => {
+  const db = await sqliteDatabase("CREATE TABLE t (id)");
+  const sink = await start(db.url);
+  await sink.put(record("a", { id: 1 }), record("a", { id: 1 }), record("a", { id: 1 }, { topic: "u" }), event("u", 1));
+  expect(await db.rows("SELECT * FROM t")).toEqual(["1", "1"]);
+  expect(sink.reasons).toEqual([expect.stringContaining("one row per key"), expect.stringContaining("primary key")]);
+});
+
+test("with the defaults of 0.6, both sinks only append to existing columns, and only JdbcSink rejects deletes", async () => {
   const db = await sqliteDatabase("CREATE TABLE t (id)");
   const unfit = [record(null, { added: 1 }), record(null, { id: 1 }, { topic: "u" })];
-  const sinks = [await sinkTask(jdbcSink, db.url), await sinkTask(debeziumJdbcSink, db.url)];
+  const sinks = [await sinkTask(jdbcSink, db.url, EARLIER), await sinkTask(debeziumJdbcSink, db.url, EARLIER)];
   for (const sink of sinks) await sink.put(event("c", 1), event("d", 1), event("t", null), ...unfit);
   expect(await db.rows("SELECT * FROM t")).toEqual(["1", "1"]);
   expect(sinks.map(({ rejected }) => rejected)).toEqual([[event("d", 1), ...unfit], unfit]);

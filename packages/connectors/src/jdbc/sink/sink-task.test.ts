@@ -175,7 +175,7 @@ test("a repeated call neither writes nor reports a record again (IO48)", async (
 test("records that change no row need no database", async () => {
   const { db, sink, commit } = await start();
   await db.run("BEGIN EXCLUSIVE");
-  await sink.put(event("m", 1), event("t", null));
+  await sink.put(event("m", 1));
   expect([await commit(), sink.rejected]).toEqual([[END, END], []]);
 });
 
@@ -203,7 +203,7 @@ test("a column that was dropped meanwhile is added again", async () => {
 });
 
 test.each([1, UNAVAILABLE])("a missing column for %s fails the task only for a change event (IO49)", async (added) => {
-  const { sink } = await start();
+  const { sink } = await start({ "auto.evolve": "false" });
   const plain = record({ id: 1 }, { added });
   expect(await fatalMessage(sink.put(plain, event("c", 2, { added })))).toContain("column added");
   expect(sink.rejected).toEqual([plain]);

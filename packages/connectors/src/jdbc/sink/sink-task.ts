@@ -9,22 +9,21 @@ import type {
 } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
 import { classifyError, databaseError, openDatabase } from "../open-database.ts";
+import { BatchWriter, type Written } from "./batch-writer.ts";
 import { MissingRows, type Waiting } from "./missing-rows.ts";
 import { MovedRows } from "./moved-rows.ts";
 import { migrationFor } from "./outdated-table.ts";
-import { QuotedKeys } from "./quoted-keys.ts";
+import { ProgressStore } from "./progress-store.ts";
 import { type RowChange, rowChange } from "./row-change.ts";
-import { type RowStep, rowStep } from "./row-step.ts";
 import { RowWriter, unavailableError } from "./row-writer.ts";
-import { RecordError, type SinkOptions } from "./sink-options.ts";
+import { RecordError, type SinkOptions, StopError } from "./sink-options.ts";
 import { type Planned, inSourceOrder, isKeyChange, partitionId, splitAtUnpaired } from "./source-order.ts";
-import { StaleRows } from "./stale-rows.ts";
 import { MissingColumnError, TableShapes } from "./table-shapes.ts";
 
 interface Target {
   readonly database: Database;
   readonly shapes: TableShapes;
-  readonly writer: RowWriter;
+  readonly writer: BatchWriter;
 }
 
 /** The other half of a key change may never arrive: a transform can drop it. */
@@ -35,18 +34,22 @@ const ORDER_HINT =
   "if the source allowed this change, the records are out of order or repeated: to copy to PostgreSQL, use " +
   "snapshot.mode=replica in the source and insert.mode=replica in a JdbcSink; otherwise drop the constraint";
 
+const KEY_HINT = "add a primary key on the columns of the record's key, or set insert.mode=insert to append records";
+
 export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;
   readonly #moved = new MovedRows();
   readonly #missing = new MissingRows();
-  readonly #stale = new StaleRows();
-  readonly #quotedKeys = new QuotedKeys(() => this.#listProblems());
+  /** The progress, if the database cannot store it. */
+  readonly #unstored = new Map<string, string>();
   /** Written or reported before a transient error interrupted their call, which the runtime repeats. */
   readonly #finished = new WeakSet<SinkRecord>();
   /** Only a single task that applies deletes is sure to get both halves of a key change. */
   readonly #pairsKeyChanges: boolean;
   #held: readonly Planned[] = [];
   #heldSinceMs = 0;
+  #hasSkipped = false;
+  #assignedMs = Date.now();
   #context: SinkContext | null = null;
   #target: Target | null = null;
 
@@ -59,15 +62,17 @@ export class JdbcSinkTask implements SinkTask {
     this.#context = context;
   }
 
+  open(): void {
+    this.#assignedMs = Date.now();
+  }
+
   async put(records: readonly SinkRecord[]): Promise<void> {
     const planned: Planned[] = [];
     for (const record of records) {
       if (this.#finished.has(record)) continue;
       try {
         const change = rowChange(record, this.#options);
-        if (change === null) continue;
-        planned.push({ record, change });
-        if (this.#options.keyMode === "record_key") this.#quotedKeys.check(record, change);
+        if (change !== null) planned.push({ record, change });
       } catch (error) {
         await this.#report(record, error as Error);
       }
@@ -80,7 +85,6 @@ export class JdbcSinkTask implements SinkTask {
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
     if (performance.now() - this.#heldSinceMs >= HOLD_MAX_MS) await this.#writeReady([], true);
     await this.#reject(this.#missing.overdue());
-    if (this.#stale.tableCount > 0) this.#listProblems();
     // Within a partition, the waiting records precede the held ones.
     const unfinished = [...this.#missing.waiting, ...this.#held];
     return offsets.map((next) => {
@@ -122,12 +126,15 @@ export class JdbcSinkTask implements SinkTask {
     if ((await this.#write(target, planned)) === null) return;
     // A table may have changed, or one record is at fault: write them one by one to find it.
     target.shapes.forget();
-    for (const one of inSourceOrder(given)) {
-      const rejection = await this.#write(target, [one]);
-      if (rejection === null) this.#finished.add(one.record);
+    for (const unit of smallestUnits(inSourceOrder(given))) {
+      const { record, change } = unit[0]!;
+      const rejection = await this.#write(target, unit);
+      if (rejection === null) for (const one of unit) this.#finished.add(one.record);
+      else if (rejection instanceof StopError) throw rejection;
+      else if (change.type === "truncate") throw rejectionOf(change, rejection);
       else {
-        await this.#failIfOutdated(target, one.change, rejection);
-        await this.#report(one.record, rejectionOf(one.change, rejection));
+        await this.#failIfOutdated(target, change, rejection);
+        await this.#report(record, rejectionOf(change, rejection));
       }
     }
   }
@@ -156,25 +163,9 @@ export class JdbcSinkTask implements SinkTask {
 
   /** Returns the error if a record is at fault, and throws any other. */
   async #write(target: Target, planned: readonly Planned[]): Promise<Error | null> {
-    const { shapes, writer } = target;
     const { address } = this.#options.connection;
     try {
-      const steps: RowStep[] = [];
-      const records: SinkRecord[] = [];
-      for (const { record, change } of planned) {
-        const table = shapes.known(change) ?? (await shapes.prepare(change));
-        if (table === null) continue;
-        steps.push(rowStep(change, record.topic, table, this.#options));
-        records.push(record);
-      }
-      const outcomes = await writer.write(steps);
-      const staleTableCount = this.#stale.tableCount;
-      for (const [index, step] of steps.entries()) {
-        this.#missing.track(records[index]!, step, outcomes[index] === "missing");
-        this.#stale.track(step, outcomes[index]!);
-      }
-      // Each changed line is logged, so the row counts are only updated at each commit.
-      if (this.#stale.tableCount !== staleTableCount) this.#listProblems();
+      this.#track(await target.writer.write(planned));
       return null;
     } catch (error) {
       if (error instanceof RecordError || classifyError(address, error) === "record") return error as Error;
@@ -183,18 +174,35 @@ export class JdbcSinkTask implements SinkTask {
     }
   }
 
-  async #connect(): Promise<Target> {
-    const database = await openDatabase(this.#options.connection, "write");
-    return {
-      database,
-      shapes: new TableShapes(database, this.#options),
-      writer: new RowWriter(database, this.#options, this.#moved),
-    };
+  #track(written: readonly Written[]): void {
+    for (const one of written) {
+      if ("truncated" in one) {
+        this.#missing.trackTruncate(one.truncated);
+        continue;
+      }
+      this.#missing.track(one.record, one.step, one.isMissing);
+      if (!one.isRepeat || this.#hasSkipped) continue;
+      this.#hasSkipped = true;
+      const { original } = one.record;
+      this.#context!.log(
+        "warn",
+        `skipping records that ${one.step.table.sqlName} already has, from ${partitionId(original)}@` +
+          `${original.offset}; to write them again, empty the table before you reset the offsets`,
+      );
+    }
   }
 
-  /** A report replaces the previous one, so it has the problems of every kind. */
-  #listProblems(): void {
-    this.#context!.reportProblems([...this.#quotedKeys.problems, ...this.#stale.problems]);
+  async #connect(): Promise<Target> {
+    const options = this.#options;
+    const database = await openDatabase(options.connection, "write");
+    const store = await ProgressStore.open(database, options, this.#unstored).catch(async (error: unknown) => {
+      await database.close().catch(() => undefined);
+      throw databaseError(options.connection.address, "cannot store the sink's progress", error);
+    });
+    const shapes = new TableShapes(database, options);
+    const rows = new RowWriter(database, this.#moved);
+    const task = { connector: this.#context!.connector, assignedMs: () => this.#assignedMs };
+    return { database, shapes, writer: new BatchWriter({ database, shapes, rows, store, options, ...task }) };
   }
 
   async #report(record: SinkRecord, error: Error): Promise<void> {
@@ -208,9 +216,19 @@ export function planTasks(_config: unknown, maxTasks: number): TaskConfig[] {
   return Array.from({ length: maxTasks }, (): TaskConfig => (maxTasks > 1 ? { "shares.partitions": "true" } : {}));
 }
 
+/** Single records, except that successive truncates stay together: their tables may refer to each other. */
+function smallestUnits(planned: readonly Planned[]): Planned[][] {
+  const units: Planned[][] = [];
+  for (const [index, one] of planned.entries())
+    if (one.change.type === "truncate" && planned[index - 1]?.change.type === "truncate") units.at(-1)!.push(one);
+    else units.push([one]);
+  return units;
+}
+
 function rejectionOf({ table, origin }: RowChange, error: Error): Error {
   const { code = "" } = error as { code?: string };
   const mayBeOrder = origin === "envelope" && /^(?:2350[35]|SQLITE_CONSTRAINT_(?:FOREIGNKEY|UNIQUE))$/.test(code);
-  const hint = mayBeOrder ? `; ${ORDER_HINT}` : "";
+  const lacksKey = code === "42P10" || error.message.startsWith("ON CONFLICT clause does not match");
+  const hint = mayBeOrder ? `; ${ORDER_HINT}` : lacksKey ? `; ${KEY_HINT}` : "";
   return new Error(`the table ${quoted(table)} rejected the record: ${error.message}${hint}`, { cause: error });
 }

@@ -13,7 +13,7 @@ function plan(text: string): Planned[] {
   return text.split(" | ").flatMap((names, partition) =>
     names.split(" ").map((name, offset) => {
       const [, minus, key, other, lsn] = /^(-?)(\D)(\D?)(\d*)$/.exec(name)!;
-      const change: RowChange = {
+      const change: Partial<RowChange> = {
         type: minus ? "delete" : "write",
         table: "t",
         keys: keyOf(key!),
@@ -24,7 +24,7 @@ function plan(text: string): Planned[] {
         origin: "envelope",
         lsn: lsn ? Number(lsn) : null,
       };
-      return { record: record(null, null, { partition, offset }), change };
+      return { record: record(null, null, { partition, offset }), change: change as RowChange };
     }),
   );
 }

@@ -201,12 +201,13 @@ const event = (op: string, id: number, large: string | null, otherKey?: number):
     otherKey === undefined ? [] : [{ key: `__debezium.${op === "d" ? "new" : "old"}key`, value: { id: otherKey } }],
 });
 
-test.each(["delete", "create"])("IO46 a key change keeps large values if its %s arrives first", async (first) => {
+test("IO46 a key change keeps large values, also if the source repeats it", async () => {
   createTable("CREATE TABLE orders (id INTEGER PRIMARY KEY, large TEXT NOT NULL)");
   const sink = await sinkFor();
   const halves = [event("d", 1, null, 2), event("c", 2, UNAVAILABLE, 1)];
-  const records = [event("c", 1, "large"), ...(first === "delete" ? halves : halves.toReversed())];
-  for (const record of [...records, event("u", 2, UNAVAILABLE), ...halves]) await sink.put([record]);
+  const records = [event("c", 1, "large"), ...halves];
+  for (const record of [...records, event("u", 2, UNAVAILABLE), event("c", 1, "later"), ...halves])
+    await sink.put([record]);
   await sink.stop();
   expect(sink.reported).toEqual([]);
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: 2, large: "large" }]);
@@ -252,11 +253,12 @@ test("IO48 a locked database is retried, and no record is reported", async () =>
   expect([sink.reported, rowsOf(path(), "SELECT n FROM orders")]).toEqual([[], [{ n: 1 }]]);
 });
 
-test("Debezium's settings name the table, select fields and skip deletes by default", async () => {
+test("Debezium's settings name the table, select fields and skip deletes", async () => {
   const sink = await startSink(debeziumJdbcSink, {
     "connection.url": `jdbc:sqlite:${path()}`,
     "schema.evolution": "BASIC",
     "primary.key.mode": "record_key",
+    "delete.enabled": "false",
     "field.exclude.list": "shop.users:password,other:name",
   });
   const records = [row({ id: 1 }, { id: 1, name: "a", password: "b" }), row({ id: 1 }, null)];
@@ -311,7 +313,7 @@ test("IO145 a window header gives the key only in its own topic, and a key witho
     return { ...row("a\0", { N: 2 }), headers: [{ key: "__vitrine.window", value }] };
   };
   const errorsOf = async (fields: string, topic: string) => {
-    const settings = { "connection.url": `sqlite:${path()}`, "pk.fields": fields };
+    const settings = { "connection.url": `sqlite:${path()}`, "pk.mode": "record_key", "pk.fields": fields };
     const sink = await startSink(jdbcSink, documented("JdbcSink", settings));
     await sink.put([windowed(topic)]);
     await sink.stop();
@@ -325,16 +327,15 @@ test("IO145 a window header gives the key only in its own topic, and a key witho
   ]);
 });
 
-test("IO145b keys are reported only while all are JSON strings that were read as text", async () => {
-  const problemsAfter = async (keys: readonly string[], schema: Schema | null = { type: "string" }) => {
-    const sink = await startSink(jdbcSink, documented("JdbcSink", { "connection.url": `sqlite:${path()}` }));
-    await sink.put(keys.map((value) => ({ key: { schema, value }, value: { value: { n: 1 } } })));
-    await sink.stop();
-    expect(sink.reported).toEqual([]);
-    return sink.problems;
-  };
-  expect(await problemsAfter(['"EU"', String.raw`"a\"b"`])).toEqual([expect.stringContaining("key.converter=")]);
-  for (const keys of [["EU"], ["12"], ['"a" or "b"'], ['"Heroes"', "Low"], ["Low", '"Heroes"']])
-    expect(await problemsAfter(keys)).toEqual([]);
-  expect(await problemsAfter(['"Heroes"'], null)).toEqual([]);
+test.each<[string, Readonly<Record<string, string>>, string, string[]]>([
+  ["is decoded", {}, "", ["EU", 'a"b']],
+  ["keeps its quotes with the defaults of 0.6", { "vitrine.defaults": "0.6" }, "", ['"EU"', String.raw`"a\"b"`]],
+  ["keeps them in a table that has such keys", {}, `INSERT INTO orders VALUES ('"EU"')`, ['"EU"', String.raw`"a\"b"`]],
+])("IO145b a JSON string key that was read as text %s", async (_, settings, rows, stored) => {
+  createTable(`CREATE TABLE orders (id TEXT PRIMARY KEY); ${rows}`);
+  const sink = await sinkFor({ "insert.mode": "upsert", "pk.mode": "record_key", ...settings });
+  const keys = ['"EU"', String.raw`"a\"b"`];
+  await sink.put(keys.map((value) => ({ ...row(null, {}), key: { schema: { type: "string" }, value } })));
+  await sink.stop();
+  expect(rowsOf(path(), "SELECT id FROM orders ORDER BY 1")).toEqual(stored.map((id) => ({ id })));
 });

@@ -131,6 +131,15 @@ describe("names", () => {
     expect(await db.rows(`TABLE "${name}"`)).toHaveLength(2);
   });
 
+  test.each([
+    ["shop.public.orders", "shop_public_orders"],
+    ["postgres.public.orders", "orders"],
+  ])("PostgreSQL gets the topic %s as %s", async (topic, name) => {
+    const db = await postgresDatabase(server);
+    await (await sinkTask(jdbcSink, db.url)).put(event("c", 1, {}, { topic }));
+    expect(await db.rows(`TABLE ${name}`)).toEqual(["1"]);
+  });
+
   test("SQLite keeps their case and dots", async () => {
     const db = await sqliteDatabase();
     await (await sinkTask(jdbcSink, db.url, FOLDING)).put(...records);
@@ -160,7 +169,8 @@ describe("whole JSON keys (IO44a)", () => {
   test.each(["id=int32", "id=Date"])("a key change finds its old row with the types %s", async (types) => {
     const { db, sink } = await start("text", '{"id":1}');
     const headers = { "__debezium.oldkey": { id: 1 }, "__vitrine.key.types": types };
-    await sink.put(record('{"id":2}', { v: UNAVAILABLE }, { headers }));
+    const deleted = record('{"id":1}', null, { headers: { ...headers, "__debezium.newkey": { id: 2 } } });
+    await sink.put(deleted, record('{"id":2}', { v: UNAVAILABLE }, { headers }));
     expect(await db.rows("SELECT * FROM t")).toEqual(['{"id":2}|a']);
   });
 });

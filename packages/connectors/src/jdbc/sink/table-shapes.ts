@@ -1,7 +1,7 @@
 /** The columns of the target tables, which are created or added if the settings allow it (IO43). */
 import { type Column, type Database, type Table, qualified, quoted } from "../database.ts";
 import { type Binder, binderFor } from "./column-value.ts";
-import { type Cell, type RowChange, kindOf, objectIn } from "./row-change.ts";
+import { type Cell, type RowChange, kindOf, objectIn, stringIn } from "./row-change.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 
 export interface TargetColumn extends Column {
@@ -11,13 +11,14 @@ export interface TargetColumn extends Column {
 export interface TargetTable extends Table {
   readonly columns: readonly TargetColumn[];
   readonly column: (field: string) => TargetColumn | undefined;
-  /** Whether its key column holds whole record keys, such as `{"id":7}`, instead of their field. */
+  /** Whether its key column holds whole record keys, such as `{"id":7}` or `"EU"`, instead of their content. */
   readonly hasJsonKeys: boolean;
 }
 
 export class MissingColumnError extends RecordError {}
 
 const CACHED_TABLES_MAX = 1_000;
+const SAMPLED_KEYS = 20;
 
 const asciiLowerCase = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
 
@@ -44,10 +45,15 @@ export class TableShapes {
   /** Reads the table's definition and makes it fit. null: it does not exist, so there is nothing to delete. */
   async prepare(change: RowChange): Promise<TargetTable | null> {
     const { createsTables, addsColumns, names } = this.#options;
-    let table = await this.#read(change.table);
-    if (table === null && !createsTables)
+    let table = await this.read(change.table);
+    if (table === null && createsTables === false)
       throw new RecordError(`it does not exist; create it, or set ${names.createTables}`);
     if (table === null && change.type !== "write") return null;
+    if (table === null && createsTables === null && change.isAmbiguous)
+      throw new RecordError(
+        "it does not exist, and the record has a key that may or may not identify a row; for one row per key, name " +
+          `the key's columns in ${names.keyFields}; for one row per record, set insert.mode=insert`,
+      );
     table ??= await this.#alter(change.table, this.#createStatement(change), () => true);
     for (const cell of missingIn(table, change)) {
       if (change.keys.includes(cell))
@@ -72,7 +78,7 @@ export class TableShapes {
     ];
     if (lines.length === 0) throw new RecordError("it does not exist, and the record has no field to create it from");
     if (keys.length > 0) lines.push(`PRIMARY KEY (${keys.map(({ name }) => quoted(this.#folded(name))).join(", ")})`);
-    return `CREATE TABLE IF NOT EXISTS ${qualified(this.#parts(table))} (${lines.join(", ")})`;
+    return `CREATE TABLE IF NOT EXISTS ${qualified(this.parts(table))} (${lines.join(", ")})`;
   }
 
   #definition(cell: Cell, isKey: boolean): string {
@@ -88,15 +94,16 @@ export class TableShapes {
       () => null,
       (error: unknown) => error,
     );
-    const table = await this.#read(name);
+    const table = await this.read(name);
     if (table !== null && isDone(table)) return table;
     throw failure ?? new RecordError("it was changed again while it was being altered");
   }
 
-  async #read(name: string): Promise<TargetTable | null> {
+  /** null: it does not exist. */
+  async read(name: string): Promise<TargetTable | null> {
     const database = this.#database;
     const found =
-      (await database.table(this.#parts(name))) ??
+      (await database.table(this.parts(name))) ??
       (this.#options.foldsNames ? await database.table(name.split(".")) : null);
     if (found === null) return null;
     const columns = found.columns.map((column) => ({ ...column, bind: binderFor(database.dialect, column) }));
@@ -111,18 +118,21 @@ export class TableShapes {
   }
 
   /** Earlier releases stored a text key whole. In another form, changes would not find their rows (IO44a). */
-  async #hasJsonKeys({ sqlName }: Table, columnOf: TargetTable["column"]): Promise<boolean> {
-    const { keyMode, keyFields, insertMode, deletes } = this.#options;
-    // A sink that only inserts never looks up rows, and may lack the privilege to read them.
-    if (keyMode !== "record_key" || keyFields.length !== 1 || (insertMode === "insert" && deletes !== "apply"))
-      return false;
+  async #hasJsonKeys(table: Table, columnOf: TargetTable["column"]): Promise<boolean> {
+    const { keyMode, keyFields } = this.#options;
+    if ((keyMode ?? "record_key") !== "record_key" || keyFields.length !== 1) return false;
     const column = columnOf(keyFields[0]!);
     if (column === undefined || !/text|char/.test(column.type)) return false;
-    const [[key] = []] = await this.#database.query(`SELECT ${quoted(column.name)} FROM ${sqlName} LIMIT 1`);
-    return typeof key === "string" && Object.hasOwn(objectIn(key) ?? {}, keyFields[0]!);
+    // A sink that only inserts may lack the privilege to read.
+    if (!(await this.#database.isReadable(table))) return false;
+    const sample = `SELECT ${quoted(column.name)} FROM ${table.sqlName} LIMIT ${SAMPLED_KEYS}`;
+    const keys = (await this.#database.query(sample)).map(([key]) => (typeof key === "string" ? key : ""));
+    if (keys.length === 0) return false;
+    return Object.hasOwn(objectIn(keys[0]!) ?? {}, keyFields[0]!) || keys.every((key) => stringIn(key) !== null);
   }
 
-  #parts(name: string): readonly string[] {
+  /** The name's parts as a created table gets them. */
+  parts(name: string): readonly string[] {
     return this.#database.dialect === "sqlite" ? [name] : this.#folded(name).split(".");
   }
 

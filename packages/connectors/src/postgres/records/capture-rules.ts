@@ -1,4 +1,5 @@
 /** Which tables and columns are captured, masked and used as keys (IO56). */
+import { PROGRESS_TABLE } from "../../jdbc/database.ts";
 import { type ColumnMask, maskOf } from "./column-masks.ts";
 import { keyColumnPatterns, listFilter, listMatcher } from "./name-lists.ts";
 import type { TableName } from "../database/pgoutput.ts";
@@ -30,7 +31,9 @@ export function captureRules(config: PostgresSourceConfig): CaptureRules {
   }));
   const keyColumns = keyColumnPatterns(config["message.key.columns"]).map(listMatcher);
   const selects = snapshotSelects(config);
-  const isCaptured = (table: TableName) => isSchema(table.schema) && isTable(qualifiedName(table));
+  // A sink that copies every topic back to this database would follow its own progress forever.
+  const isCaptured = (table: TableName) =>
+    isSchema(table.schema) && isTable(qualifiedName(table)) && qualifiedName(table) !== PROGRESS_TABLE.join(".");
   const isListed = listMatcher(config["table.include.list"]);
   const isExcluded = listMatcher(config["table.exclude.list"]);
   return {
