@@ -19,6 +19,9 @@ const UNGATED = new Map<string, string>([
       (value) => [`connector ${sink} time.format${value}`, "an older worker ignores it, and writes numbers"] as const,
     ),
   ),
+  ...["", "=0.6", "=0.7"].map(
+    (value) => [`connector S3Sink vitrine.defaults${value}`, "an older worker has only the earlier defaults"] as const,
+  ),
   ["sql-field expectsFraction", "it only caused a notice"],
   ["sql-field dividesUndeclared", "it only caused a notice"],
   ["sql-property sql.semantics", "a stored plan has its semantics, and the property is still accepted"],

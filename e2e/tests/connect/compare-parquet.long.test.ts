@@ -198,6 +198,8 @@ withProgram("weed", (weed) =>
         note: ["a", "ü"],
         tags: [[], [{ a: null }]],
         ID: [3],
+        // A number that is too long for this DOUBLE column would stop the task.
+        ratio: messy.filter((value) => typeof value !== "bigint"),
         ...Object.fromEntries(["a", "b", "c d", "_rescued_data"].map((name) => [name, messy])),
       };
       const values = Array.from({ length: 200 }, (_, n) => {
@@ -205,7 +207,8 @@ withProgram("weed", (weed) =>
         return { n, ...Object.fromEntries(given.map(([name, choices]) => [name, pick(random, choices)])) };
       });
       const records = values.map((value, offset) => ({ offset, partition: offset % 3, value: { value } }));
-      await write("loose", [{ partition: 9, value: { value: { n: -1, total: 1, note: null } } }], {
+      const first = { n: -1, total: 1, id: 2n ** 60n, ratio: 1, a: "a", b: true, "c d": [] };
+      await write("loose", [{ partition: 9, value: { value: { ...first, note: null } } }], {
         "flush.size": "1",
       });
       const ofTask = (partition: number) => records.filter((record) => record.partition === partition);
@@ -229,7 +232,7 @@ withProgram("weed", (weed) =>
         ),
         ...(parseJson((rescued as string | null) ?? "{}") as object),
       })) as typeof values;
-      expect(restored.toSorted((a, b) => a.n - b.n)).toEqual([{ n: -1, total: 1 }, ...values]);
+      expect(restored.toSorted((a, b) => a.n - b.n)).toEqual([first, ...values]);
       expect(rows.map(({ _rescued_data: rescued }) => rescued as string | null).join()).not.toMatch(
         /"(?:total|note|tags)"/,
       );

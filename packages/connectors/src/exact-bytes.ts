@@ -3,6 +3,7 @@ import { isUtf8 } from "node:buffer";
 import type { Schema, SchemaAndValue, ValueForms } from "@vitrine/connect/plugin";
 import { DECIMAL, exactDigits, isMembers, keepDigits, readableText } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { compareDecimals } from "@vitrine/formats/decimal";
 import { sinkJson } from "./value-forms.ts";
 
 const NUMERIC: ValueForms = { numericDecimals: true };
@@ -28,6 +29,13 @@ export function exactValue(data: SchemaAndValue, forms: ValueForms): string | Ui
 /** A copy, because a view would keep its whole fetch in memory. Null gives no bytes. */
 export function exactBytes(data: SchemaAndValue, forms: ValueForms): Buffer {
   return Buffer.from(data.value === null ? "" : exactValue(data, forms));
+}
+
+/** The digits of the number `holder[name]` if its double is another number, as it is not for 12.50. */
+export function roundedDigits(holder: object, name: string): string | undefined {
+  const digits = exactDigits(holder, name);
+  if (digits === undefined) return undefined;
+  return Number.isFinite(Number(digits)) && compareDecimals(String(Number(digits)), digits) === 0 ? undefined : digits;
 }
 
 /** A string if the bytes are UTF-8, otherwise the bytes. */

@@ -1,6 +1,7 @@
 /** Values without a schema as Confluent's `Anything` record, which has one optional field per type. */
-import { type ConnectValue, exactDigits } from "@vitrine/connect/plugin";
+import type { ConnectValue } from "@vitrine/connect/plugin";
 import type { AvroInput } from "@vitrine/formats/codecs";
+import { roundedDigits } from "../exact-bytes.ts";
 
 const optional = (name: string, type: unknown) => ({ name, type: ["null", type], default: null });
 
@@ -31,7 +32,7 @@ export function anything(value: ConnectValue): AvroInput {
   if (value instanceof Uint8Array) return { bytes: value };
   const entries = Object.entries(value).map(([name, member]: [string, ConnectValue]) => ({
     key: anything(name),
-    value: anything(typeof member === "number" ? (exactDigits(value, name) ?? member) : member),
+    value: anything(typeof member === "number" ? (roundedDigits(value, name) ?? member) : member),
   }));
   return Array.isArray(value) ? { array: entries.map((entry) => entry.value) } : { map: entries };
 }

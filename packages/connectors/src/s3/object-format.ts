@@ -1,6 +1,6 @@
 /** Serializes records into the bytes of an object. */
 import { gzipSync } from "node:zlib";
-import { type SchemaAndValue, type ValueForms, valueForms } from "@vitrine/connect/plugin";
+import { type ConnectHeader, type SchemaAndValue, type ValueForms, valueForms } from "@vitrine/connect/plugin";
 import { exactBytes } from "../exact-bytes.ts";
 import { sinkJson } from "../value-forms.ts";
 import { shown } from "./record-time.ts";
@@ -26,7 +26,7 @@ export interface ObjectFormat {
   readonly extension: string;
   readonly contentType: string;
   /** Throws for a value that the format cannot store exactly, before it can spoil a whole object. */
-  prepare(value: SchemaAndValue): Prepared;
+  prepare(value: SchemaAndValue, headers: readonly ConnectHeader[]): Prepared;
   /** Converts records of one batch and folder to a common schema, where that loses nothing. */
   project?<One extends Prepared>(records: readonly One[]): readonly One[];
 }

@@ -1,8 +1,9 @@
 /** Objects as Parquet files. Records with different schemas go into different objects. */
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
 import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import { ownValue, TYPE_HEADERS } from "@vitrine/core";
 import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
+import { headerText } from "../jdbc/type-headers.ts";
 import type { Encoder, ObjectFormat } from "./object-format.ts";
 import { prefixOf } from "./object-names.ts";
 import type { ObjectStore } from "./object-store.ts";
@@ -31,7 +32,7 @@ const COMPRESSORS = {
 
 interface Layout {
   readonly encoder: Encoder;
-  readonly rowOf: (data: SchemaAndValue) => unknown;
+  readonly rowOf: (data: SchemaAndValue, labels: string | null) => unknown;
 }
 
 export function parquetFormat(config: S3Config, store: ObjectStore, warn: (message: string) => void): ObjectFormat {
@@ -51,7 +52,7 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
     void writer.finish();
     return new Uint8Array(bytes.getBuffer());
   };
-  const columns = new SchemalessColumns(store, warn);
+  const columns = new SchemalessColumns(store, warn, config["vitrine.defaults"] === "0.6");
   const schemaless: Layout = {
     rowOf,
     encoder: {
@@ -96,9 +97,10 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
   return {
     extension,
     contentType: "application/vnd.apache.parquet",
-    prepare(data) {
+    prepare(data, headers) {
       const layout = data.schema ? layoutOf(data.schema) : schemaless;
-      return { encoder: layout.encoder, row: layout.rowOf(data), sizeBytes: sizeOf(data.value) };
+      const row = layout.rowOf(data, headerText(headers, TYPE_HEADERS.value));
+      return { encoder: layout.encoder, row, sizeBytes: sizeOf(data.value) };
     },
   };
 }

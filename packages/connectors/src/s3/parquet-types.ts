@@ -26,7 +26,7 @@ interface Leaf {
 type Unit = "MILLIS" | "MICROS" | "NANOS";
 
 /** Query engines read a wider DECIMAL as a double, or not at all. */
-const PRECISION_MAX = 38;
+export const PRECISION_MAX = 38;
 const INT64_MAX = 2n ** 63n - 1n;
 /** Debezium's numbers for PostgreSQL's infinite timestamps, to the ones that query engines use. */
 const INFINITE = new Map([

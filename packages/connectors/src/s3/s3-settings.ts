@@ -1,6 +1,6 @@
 /** The settings of Confluent's S3 sink: each that selects, routes or changes data is implemented or rejected. */
 import type { ConfigOf, SettingDefs, SettingFault } from "@vitrine/connect/plugin";
-import { javaDateFormatError, unsupportedSetting } from "@vitrine/connect/plugin";
+import { DEFAULTS_SETTING, javaDateFormatError, unsupportedSetting } from "@vitrine/connect/plugin";
 import { DECIMAL_FORMAT, TIME_FORMAT } from "../value-forms.ts";
 
 const PARTITIONERS = [
@@ -102,6 +102,7 @@ export const S3_SETTINGS = {
   },
   "json.decimal.format": DECIMAL_FORMAT,
   "time.format": TIME_FORMAT,
+  ...DEFAULTS_SETTING,
   "format.bytearray.extension": { type: "string", doc: "Extension of ByteArrayFormat.", default: ".bin", ...NAMES },
   "format.bytearray.separator": {
     type: "string",

@@ -125,7 +125,7 @@ class S3SinkTask implements SinkTask {
     }
     // Without topic ids, the timestamp is what tells two records at the same offset apart.
     const origin = original.topicId ?? `t${timestampMs}`;
-    const { encoder, row, sizeBytes } = this.#target!.format.prepare(record.value);
+    const { encoder, row, sizeBytes } = this.#target!.format.prepare(record.value, record.headers);
     return { encoder, row, sizeBytes, original, origin, topic, prefix: this.#prefix, timeMs, period, arrivedMs };
   }
 

@@ -323,9 +323,33 @@ test("IO83 without a schema, a column keeps its first type in every task, and mi
   ]);
 });
 
-test("IO83 the digits that a double cannot hold are rescued", async () => {
-  await run(PARQUET, [row(parseJson('{"rate":0.12345678901234567890123}'), 0)]);
-  expect(bodies().at(-1)!.toString()).toContain('{"rate":0.12345678901234567890123}');
+const lastRows = () => parquetReadObjects({ file: new Uint8Array(bodies().at(-1)!).buffer });
+const LONG_RATE = `{"rate":${LONG_FRACTION}}`;
+
+test("IO83 a long number is exact in its column, or the task stops", async () => {
+  await run(PARQUET, [row(parseJson(`{"long":${LONG_FRACTION},"rate":0.5}`), 0)]);
+  await run(PARQUET, [row(parseJson(`{"long":${LONG_FRACTION}}`), 1)]);
+  expect(await lastRows()).toEqual([{ long: LONG_FRACTION, _rescued_data: null }]);
+  for (const text of [LONG_RATE, '{"rate":9007199254740993}'])
+    await expect(run(PARQUET, [row(parseJson(text), 2)])).rejects.toThrow("does not fit the float64 column rate");
+});
+
+test("IO83 a connector of 0.6 still rounds a long number, and rescues its digits", async () => {
+  await run({ ...PARQUET, "vitrine.defaults": "0.6" }, [row(parseJson(LONG_RATE), 0)]);
+  expect(await lastRows()).toMatchObject([{ rate: Number(LONG_FRACTION) }]);
+  expect(bodies().at(-1)!.toString()).toContain(LONG_RATE);
+});
+
+test("IO83 the columns of a database's rows have the types of their header, in every task", async () => {
+  const headers = [{ key: "__vitrine.value.types", value: "id=int64&total=Decimal:2&free=VariableScaleDecimal" }];
+  const order = (text: string, offset: number) => ({ ...row(parseJson(text), offset), headers });
+  await run(PARQUET, [order('{"id":1,"total":12.5,"free":1}', 0)]);
+  expect(await lastRows()).toEqual([{ id: 1n, total: 12.5, free: "1", _rescued_data: null }]);
+  await run(PARQUET, [order(`{"id":9007199254740993,"total":123456789012345678.91,"free":${LONG_FRACTION}}`, 1)]);
+  expect(await lastRows()).toMatchObject([{ id: 9_007_199_254_740_993n, free: LONG_FRACTION, _rescued_data: null }]);
+  // This reader turns a DECIMAL into a double, so the test looks for the unscaled value.
+  expect(bodies().at(-1)!.toString("hex")).toContain(12_345_678_901_234_567_891n.toString(16));
+  await expect(run(PARQUET, [order('{"total":1.255}', 2)])).rejects.toThrow("1.255 does not fit the decimal:2 column");
 });
 
 test("IO81 a value that its column cannot hold is a bad record, and the others are written", async () => {
