@@ -257,7 +257,7 @@ withProgram("postgres", (path) => {
       await server.end("SIGINT");
       writeFileSync(join(server.dataDir, "data", "standby.signal"), "");
       await server.start();
-      onTestFinished(async () => void (await query("SELECT pg_promote()")));
+      onTestFinished(() => query("SELECT pg_promote()").then(() => undefined));
       const read = async (settings: Settings) => {
         const task = await startSource(source("JdbcSource"), polling("replicated", settings));
         return idsOf(await task.next(1).finally(() => task.stop()));

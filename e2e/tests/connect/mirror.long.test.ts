@@ -109,10 +109,9 @@ test("IO92a a recreated topic is copied from its start, a gap is reported, and a
     await action();
     await connect.request("PUT", "/connectors/events/resume");
   };
-  // Without converters, to show that the defaults copy bytes.
-  const plain = Object.entries(documented("MirrorSourceConnector")).filter(([name]) => !name.endsWith("converter"));
+  const settings = { ...documented("MirrorSourceConnector"), topics: "events" };
   await create("a0", "a1");
-  await connect.create("events", { ...Object.fromEntries(plain), topics: "events" });
+  await connect.create("events", settings);
   await copied("a0,a1");
   await whileStopped(() => recreate("b0", "b1", "b2"));
   await copied("a0,a1,b0,b1,b2");
@@ -124,7 +123,12 @@ test("IO92a a recreated topic is copied from its start, a gap is reported, and a
   await connect.create("audit", { ...documented("MirrorCheckpointConnector"), ...often });
   const isAtSecondOfC = async () => {
     const { offsets } = await east.json<{ offsets: Record<string, number[]> }>("/groups/audit/offsets");
-    return offsets["west.events"]?.[0] === 6;
+    // Transaction markers take offsets in the copy.
+    const resumed = offsets["west.events"]?.[0] ?? Infinity;
+    const { records } = await east.json<{ records: Read[] }>(
+      "/topics/west.events/partitions/0/records?offset=earliest",
+    );
+    return records.find(({ offset }) => offset >= resumed)?.value === "c1";
   };
   await waitFor(isAtSecondOfC, { what: "the group to resume at c1", timeoutMs: 60_000 });
 
@@ -132,6 +136,10 @@ test("IO92a a recreated topic is copied from its start, a gap is reported, and a
     for (const value of ["c4", "c5", "c6"]) await produce(west, "events", value);
     expect((await west.fetch("/topics/events/partitions/0/records?before=6", { method: "DELETE" })).ok).toBe(true);
   });
+  const hasFailed = async () =>
+    JSON.stringify(await connect.request("GET", "/connectors/events/status")).includes("set fail.on.data.loss=false");
+  await waitFor(hasFailed, { what: "the task to fail at the gap" });
+  await connect.request("PUT", "/connectors/events/config", { ...settings, "fail.on.data.loss": "false" });
   await copied("a0,a1,b0,b1,b2,c0,c1,c2,c3,c6");
   const isReported = async () => JSON.stringify(await connect.progress("events")).includes("lost offsets 4 to 5");
   await waitFor(isReported, { what: "the gap in the task's status" });

@@ -16,7 +16,7 @@ async function file(settings: Settings = {}) {
   const directory = mkdtempDisposableSync(join(tmpdir(), "vitrine-deletions-"));
   const path = join(directory.path, "out");
   const sink = await startSink(fileSink, { file: path, ...settings });
-  onTestFinished(() => sink.stop().then(directory.remove));
+  onTestFinished(() => sink.stop().then(() => directory.remove()));
   return { sink, delivered: () => (existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : []) };
 }
 
@@ -35,7 +35,10 @@ async function http(settings: Settings = {}, path = "") {
 
 const reasons = ({ reported }: { readonly reported: readonly { readonly error: Error }[] }) =>
   reported.map(({ error }) => error.message);
-const [DELETED, TRUNCATED] = [DELETE_EVENT, TRUNCATE_EVENT].map(({ value }) => JSON.stringify(value.value));
+const [DELETED, TRUNCATED] = [DELETE_EVENT, TRUNCATE_EVENT].map(({ value }) => JSON.stringify(value.value)) as [
+  string,
+  string,
+];
 
 describe.each([
   { name: "file", start: file, passing: "write", earlier: ["null"] },
@@ -60,7 +63,8 @@ describe.each([
   test("commits a delete event only with its tombstone, or once none is expected", async () => {
     const { sink } = await start();
     const advance = stopClock();
-    const offsetAfter = async (record: typeof DELETE_EVENT) => (await sink.put([record]).then(sink.commit))[0]!.offset;
+    const offsetAfter = async (record: typeof DELETE_EVENT) =>
+      (await sink.put([record]).then(() => sink.commit()))[0]!.offset;
     expect([await offsetAfter(DELETE_EVENT), await offsetAfter(TOMBSTONE)]).toEqual([0, 2]);
     expect(await offsetAfter(DELETE_EVENT)).toBe(2);
     advance(30_000);

@@ -1,6 +1,8 @@
 /** The records with which CDC removes rows. */
-import type { TestRecord } from "@vitrine/connect/testing";
+import type { TestedSink } from "@vitrine/connect/testing";
 import { TRUNCATE_HEADER } from "@vitrine/core";
+
+type TestRecord = Parameters<TestedSink["put"]>[0][number];
 
 const headers = [{ key: TRUNCATE_HEADER, value: "table=public.orders&id=1" }];
 

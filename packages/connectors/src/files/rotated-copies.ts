@@ -5,14 +5,14 @@
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
-import { pipeline } from "node:stream";
+import { pipeline, type Transform } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { CR, LF } from "@vitrine/formats/lines";
 import type { LastRead } from "./file-position.ts";
 import { matchesHead, matchesTail, StreamChecksums } from "./fingerprint.ts";
 import { type FoundFile, findFiles, isCompressed, isRotated } from "./found-files.ts";
 
-const DECOMPRESSORS = new Map([
+const DECOMPRESSORS = new Map<string, () => Transform>([
   [".gz", createGunzip],
   [".zst", createZstdDecompress],
 ]);

@@ -9,6 +9,7 @@ export function lateSource(load: () => Promise<SourceTask>): SourceTask {
       await task.start?.(context);
     },
     poll: (signal) => task!.poll(signal),
+    checkpoint: () => task!.checkpoint?.() ?? null,
     written: (records) => task!.written?.(records),
     committed: (offsets) => task!.committed?.(offsets),
     stop: () => task?.stop?.(),

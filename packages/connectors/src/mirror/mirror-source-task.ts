@@ -1,5 +1,12 @@
 /** Consumes partitions of the source cluster, and records the offsets of the copies. */
-import type { Position, SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
+import type {
+  Position,
+  SourceContext,
+  SourceOffset,
+  SourceRecord,
+  SourceTask,
+  WrittenRecord,
+} from "@vitrine/connect/plugin";
 import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Consumer, type ConsumerBatch, KafkaError, type LogRecord } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
@@ -19,7 +26,7 @@ const RETRY_TIMEOUT_MS = 10_000;
 interface SourcePartition {
   readonly topic: string;
   readonly partition: number;
-  /** The source offset of the last record that a poll returned, in this run or an earlier one. */
+  /** The source offset of the last record or checkpoint that a poll returned, in this run or an earlier one. */
   given: Position | null;
   /** The last offset sync. */
   synced: { readonly upstream: number; readonly downstream: number; readonly topicId: unknown } | null;
@@ -31,6 +38,8 @@ export class MirrorSourceTask implements SourceTask {
   readonly #parts = new Map<string, SourcePartition>();
   readonly #share: string;
   readonly #syncs: OffsetSync[] = [];
+  /** Positions that no record carries. Each is stored after an empty poll, before the next records are read. */
+  readonly #checkpoints: SourceOffset[] = [];
   #consumer: Consumer | null = null;
   #engine: KafkaEngine | null = null;
   #context: SourceContext | null = null;
@@ -57,6 +66,7 @@ export class MirrorSourceTask implements SourceTask {
     }
     while (!signal.aborted) {
       const consumer = (this.#consumer ??= await this.#open());
+      if (this.#checkpoints.length > 0) return [];
       if (this.#syncs.length > 0) return this.#syncs.splice(0).map((sync) => this.#syncRecord(sync));
       const batches = await consumer.poll({ timeoutMs: POLL_MS, signal }).catch((error: unknown) => {
         // An unreadable partition is reported below, while the others are copied.
@@ -64,10 +74,15 @@ export class MirrorSourceTask implements SourceTask {
         throw error;
       });
       const records = batches.flatMap((batch) => this.#take(batch));
+      this.#notePositions(consumer);
       if (!signal.aborted) this.#checkConnection(consumer, batches.length > 0);
       if (records.length > 0) return records;
     }
     return [];
+  }
+
+  checkpoint(): SourceOffset | null {
+    return this.#checkpoints.shift() ?? null;
   }
 
   written(records: readonly WrittenRecord[]): void {
@@ -116,6 +131,19 @@ export class MirrorSourceTask implements SourceTask {
     return consumer;
   }
 
+  /**
+   * Stores where a partition starts, and that transaction markers and aborted records were passed. Otherwise a later
+   * task could not tell whether the offsets that have been deleted since held records (IO92b).
+   */
+  #notePositions(consumer: Consumer): void {
+    for (const { topic, partition, position } of consumer.assignment()) {
+      const part = this.#parts.get(`${topic}:${partition}`)!;
+      if (position === null || (part.given !== null && position.offset <= Number(part.given["offset"]) + 1)) continue;
+      part.given = sourceOffsetOf(position.offset - 1, position, this.#hasTopicId(topic));
+      this.#checkpoints.push({ sourcePartition: this.#sourcePartition(part), sourceOffset: part.given });
+    }
+  }
+
   /** Throws once no partition has been readable for a while. */
   #checkConnection(consumer: Consumer, hasBatches: boolean): void {
     const statuses = consumer.assignment();
@@ -140,10 +168,19 @@ export class MirrorSourceTask implements SourceTask {
   #take(batch: ConsumerBatch): SourceRecord[] {
     const { topic, partition, records, next } = batch;
     const part = this.#parts.get(`${topic}:${partition}`)!;
-    const loss = describeLoss(batch, part.given !== null);
-    // An error in the log is also the task's `last_error`.
-    if (loss !== null) this.#context!.log("error", `${topic}-${partition} of ${this.#names.source} ${loss}`);
+    // Compaction keeps the last record of each key, so it loses nothing where it moves the log start.
+    const isCompacted = this.#engine!.topic(topic)?.config.get("cleanup.policy") === "compact";
+    const loss = describeLoss(batch, part.given !== null && !isCompacted);
+    if (loss !== null) {
+      const message = `${topic}-${partition} of ${this.#names.source} ${loss}`;
+      if (batch.reset?.reason === "retention" && this.#config["fail.on.data.loss"])
+        throw new Error(`${message}; to continue without them, set fail.on.data.loss=false`);
+      // An error in the log is also the task's `last_error`.
+      this.#context!.log("error", message);
+    }
     const hasTopicId = this.#hasTopicId(topic);
+    // The stored offset belongs to the log as it was before, so the new position must replace it.
+    if (batch.reset !== null) part.given = null;
     return records.map((record) => {
       part.given = sourceOffsetOf(record.offset, next, hasTopicId);
       return this.#copy(part, record, part.given);
@@ -183,7 +220,7 @@ export class MirrorSourceTask implements SourceTask {
   }
 }
 
-function describeLoss({ reset, next }: ConsumerBatch, hasCopied: boolean): string | null {
+function describeLoss({ reset, next }: ConsumerBatch, isLossPossible: boolean): string | null {
   if (reset === null) return null;
   const { offset } = reset.from;
   switch (reset.reason) {
@@ -194,7 +231,7 @@ function describeLoss({ reset, next }: ConsumerBatch, hasCopied: boolean): strin
     case "beyond_end":
       return `now ends before offset ${offset}; it is copied again from its start`;
     case "retention":
-      return hasCopied ? `lost offsets ${offset} to ${next.offset - 1} before they were copied` : null;
+      return isLossPossible ? `lost offsets ${offset} to ${next.offset - 1} before they were copied` : null;
   }
 }
 

@@ -1,9 +1,9 @@
 /** Mirrors uneven logs between two real brokers, with a restart, and then moves two groups to the copy. */
 import { parseSettings } from "@vitrine/connect";
 import type { Position, SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
-import { startSource } from "@vitrine/connect/testing";
+import { startSource, type TestedSource } from "@vitrine/connect/testing";
 import { Admin, Consumer, Producer } from "@vitrine/kafka-client";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { FEW_COORDINATORS, startListeningBroker } from "../../../connect/test/one-broker.ts";
 import { skipWaits } from "../../../connect/test/skipped-waits.ts";
 import { commitInside, createUnevenLogs, seededDraws } from "../../../connect/test/uneven-logs.ts";
@@ -69,18 +69,26 @@ test("IO90 IO91 each record is copied once to its partition, and groups continue
       records.map((record, at) => ({ record, topic: record.topic, partition: partitions[at]!, offset: offsets[at]! })),
     );
   };
+  const nextRecords = async (task: SourceTask) => {
+    for (;;) {
+      const records = (await task.poll(context.signal))!;
+      if (records.length > 0) return records;
+      const { sourcePartition, sourceOffset } = task.checkpoint!()!;
+      stored.set(keyOf(sourcePartition), sourceOffset);
+    }
+  };
   for (const own of plan) {
     const share = logs.filter(({ topic, partition }) => own["partitions"]!.includes(`${topic}:${partition}`));
     // The first run ends after it has written a part of its first poll.
     const interrupted = mirrorSource.task(config, own);
     await interrupted.start!(context as unknown as SourceContext);
-    await write(interrupted, (await interrupted.poll(context.signal))!.slice(0, 1));
+    await write(interrupted, (await nextRecords(interrupted)).slice(0, 1));
     await interrupted.stop!();
     const task = mirrorSource.task(config, own);
     await task.start!(context as unknown as SourceContext);
     // With `offset.lag.max=0`, each copy is followed by an offset sync.
     for (let left = 2 * (share.flatMap(({ records }) => records).length - 1); left > 0;) {
-      const records = (await task.poll(context.signal))!;
+      const records = await nextRecords(task);
       await write(task, records);
       left -= records.length;
     }
@@ -132,6 +140,57 @@ test("IO90 IO91 each record is copied once to its partition, and groups continue
       .map(({ topic, partition, downstream }) => ({ topic, partition, offset: downstream }));
     expect(await target.fetchOffsets(group)).toMatchObject(group === "billing" ? rows.with(1, ahead) : rows);
   }
+});
+
+test("IO92b deleted records fail the task, unlike deleted markers and what was gone before its first start", async () => {
+  const node = await startListeningBroker(FEW_COORDINATORS);
+  onTestFinished(() => node.stop());
+  const [admin, servers] = [new Admin(node.engine), `127.0.0.1:${node.listener.port}`];
+  await admin.ensureTopic({ name: "orders", partitions: 2, replicationFactor: 1, configs: {} });
+  const producer = new Producer(node.engine, { transactionalId: "orders" });
+  await producer.initTransactions();
+  /** Takes two offsets. */
+  const write = async (partition: number, value: string, isAborted = false) => {
+    producer.beginTransaction();
+    await producer.produce({ topic: "orders", partition, value });
+    await (isAborted ? producer.abortTransaction() : producer.commitTransaction());
+  };
+  const deleteBefore = (partition: number, offset: number) =>
+    vi.waitFor(() => admin.deleteRecords({ topic: "orders", partition }, offset), 30_000);
+  const start = async (earlier: TestedSource | null, more = {}) => {
+    await earlier?.stop();
+    const clusters = { "source.cluster.bootstrap.servers": servers, "target.cluster.bootstrap.servers": servers };
+    const settings = { ...clusters, "source.cluster.alias": "east", "emit.offset-syncs.enabled": "false", ...more };
+    const options = { own: { partitions: "orders:0,orders:1" }, offsets: earlier?.offsets ?? new Map() };
+    const task = await startSource(mirrorSource, settings, options);
+    onTestFinished(() => task.stop());
+    return task;
+  };
+  const values = async (task: TestedSource) => (await task.next(1)).map(({ value }) => text(value.value));
+
+  await write(0, "gone");
+  await deleteBefore(0, 2);
+  await write(0, "a");
+  const first = await start(null);
+  expect(await values(first)).toEqual(["a"]);
+  await write(0, "aborted", true);
+  first.next(1).catch(() => undefined);
+  const stored = () => [...first.offsets.values()].map(({ offset }) => offset);
+  await expect.poll(() => new Set(stored()), { timeout: 30_000 }).toEqual(new Set([5, -1]));
+  await first.stop();
+  await deleteBefore(0, 6);
+  await write(0, "b");
+  const second = await start(first);
+  expect(await values(second)).toEqual(["b"]);
+  await second.stop();
+
+  // Nothing was ever copied from this partition.
+  await write(1, "lost");
+  await deleteBefore(1, 2);
+  await write(1, "c");
+  await expect(values(await start(second))).rejects.toThrow(/orders-1 of east lost offsets 0 to 1.*data.loss=false/);
+  for (const more of [{ "fail.on.data.loss": "false" }, { "vitrine.defaults": "0.6" }])
+    expect(await values(await start(second, more))).toEqual(["c"]);
 });
 
 test("IO91 a heartbeat names the source and then the target, and has its own time", async () => {

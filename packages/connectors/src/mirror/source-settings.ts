@@ -26,6 +26,12 @@ export const MIRROR_SOURCE_CONFIG = {
     min: 1,
     max: 86_400,
   },
+  "fail.on.data.loss": {
+    type: "boolean",
+    doc: "The task fails if records were deleted before they were copied; false: it logs that and continues.",
+    default: true,
+    earlierDefault: false,
+  },
   "offset.lag.max": {
     type: "long",
     doc: "The number of records after which a new offset sync is written, for consumer group failover.",

@@ -34,13 +34,13 @@ async function start(mode: string, setup = TABLE, given: Settings = {}, user = "
     problem: () => state.problem,
     restart: () => void (state = { ...fresh(), offset: state.offset }),
     /** Returns all ids that were read so far. */
-    async poll() {
+    poll: async () => {
       for await (const batch of pollTable(state, { database, config, log: () => undefined }))
         ids.push(...batch.map(({ value }) => (value.value as { id: number }).id));
       return [...ids];
     },
     /** Waits until only an open transaction can hold back a row that is committed now. */
-    async age() {
+    age: async () => {
       await db.run("SELECT pg_sleep_until(date_trunc('second', clock_timestamp()) + interval '1.3 s')");
     },
   };
