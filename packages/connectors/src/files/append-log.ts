@@ -1,6 +1,6 @@
 /**
- * Which records a file already has, although their offsets are not committed (IO14a). A hidden file beside it gets these
- * offsets and the bytes of each append before the append. After a crash, the append is completed from there, and the
+ * Which records a file already has, although their offsets are not committed (IO14a). A hidden file beside it gets
+ * these offsets and the bytes of each append before the append. After a crash, the append is completed from there, and
  * redelivered records are skipped. If the file no longer fits, the log is discarded: a repeat is better than a loss.
  */
 import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
