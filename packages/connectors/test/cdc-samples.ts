@@ -27,7 +27,14 @@ export function configOf(settings: Settings = {}) {
 export function contextOf(settings: Settings = {}) {
   const [config, warnings] = [configOf(settings), [] as string[]];
   const warn = (message: string) => void warnings.push(message);
-  const context = { config, envelope: envelopeFormat(config), sourcePartition: { server: "shop" }, headers: [], warn };
+  const context = {
+    config,
+    envelope: envelopeFormat(config),
+    sourcePartition: { server: "shop" },
+    headers: [],
+    warn,
+    slotName: () => "debezium",
+  };
   return { config, context, warnings, rules: captureRules(config) };
 }
 

@@ -75,7 +75,7 @@ export async function startTask(
     return source.stop();
   });
   await source.start({
-    connector: "orders",
+    connector: settings["name"] ?? "orders",
     task: 0,
     signal: new AbortController().signal,
     log: (level, message) => void task.logs.push(`${level} ${message}`),

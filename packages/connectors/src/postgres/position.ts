@@ -37,6 +37,22 @@ export function positionOf(offset: Position): LogPosition {
   };
 }
 
+/** The slot to which an offset belongs. */
+export interface SlotRecord {
+  readonly name: string;
+  /** `dropped`: the deletion of the connector has dropped it. */
+  readonly state: "found" | "created" | "dropped";
+}
+
+export const slotFields = ({ name, state }: SlotRecord): Position => ({ slot: name, slot_state: state });
+
+/** null: an earlier release stored the offset, or a user. */
+export function slotOf(offset: Position | null): SlotRecord | null {
+  const { slot: name, slot_state: state } = offset ?? {};
+  if (typeof name !== "string") return null;
+  return { name, state: state === "created" || state === "dropped" ? state : "found" };
+}
+
 /** Whether records up to this offset have the legacy types. Earlier releases stored `change`, but no `system`. */
 export function hasLegacyTypes(offset: Position | null): boolean {
   return offset !== null && (offset["legacy_types"] === true || ("change" in offset && !("system" in offset)));

@@ -2,12 +2,16 @@
 import { type SettingFault, defineSource } from "@vitrine/connect/plugin";
 import { withoutStaleExactValues } from "../jdbc/exact-values.ts";
 import { typeHeader } from "../jdbc/type-headers.ts";
+import { cleanUp } from "./clean-up.ts";
 import { snapshotSelects } from "./records/capture-rules.ts";
 import { maskOf } from "./records/column-masks.ts";
 import { listFilter } from "./records/name-lists.ts";
 import { PostgresSourceTask } from "./postgres-task.ts";
 import { replicaErrors, withReplicaSettings } from "./replica-settings.ts";
 import { POSTGRES_SETTINGS, type PostgresSourceConfig, topicPart, topicPrefix } from "./settings.ts";
+
+const DROPS_ON_STOP =
+  "slot.drop.on.stop=true would lose changes at each restart; remove it, since deleting the connector drops its slot";
 
 function validate(config: PostgresSourceConfig): SettingFault[] {
   const attempt = (setting: string, check: () => unknown): SettingFault[] => {
@@ -28,6 +32,7 @@ function validate(config: PostgresSourceConfig): SettingFault[] {
     ...[...config["column.mask.with.N.chars"].keys()].flatMap((setting) => attempt(setting, () => maskOf(setting))),
     ...attempt("snapshot.select.statement.overrides", () => snapshotSelects(config)),
     ...replicaErrors(config),
+    ...(/^true$/i.test(config["slot.drop.on.stop"]) ? [{ setting: "slot.drop.on.stop", message: DROPS_ON_STOP }] : []),
     ...(isIncluded ? [] : [{ setting: "database.dbname", message: excluded }]),
   ];
 }
@@ -48,6 +53,7 @@ export const postgresSource = defineSource({
   doc: "Captures every row change in PostgreSQL, as Debezium does.",
   config: POSTGRES_SETTINGS,
   validate,
+  cleanUp,
   // The log has one order.
   plan: () => [{}],
   task: (config) => new PostgresSourceTask(withReplicaSettings(config)),

@@ -57,7 +57,16 @@ describe("streaming", () => {
         sourcePartition: { server: "shop" },
         sourceOffset: { system, timeline: 1 },
       });
-    expect(Object.keys(task.offset!)).toEqual(["lsn", "change", "system", "timeline", "horizon", "description"]);
+    expect(Object.keys(task.offset!)).toEqual([
+      "lsn",
+      "change",
+      "system",
+      "timeline",
+      "slot",
+      "slot_state",
+      "horizon",
+      "description",
+    ]);
     expect(records[1]!.value.schema).toBe(records[0]!.value.schema);
     expect(task.logs).toEqual([naming("info", "snapshot", "127.0.0.1", "postgres"), naming("info streaming")]);
     expect([task.problems, task.connectionProblems]).toEqual([[], [null, null]]);
@@ -149,7 +158,7 @@ describe("streaming", () => {
     const offset = await stopped();
     const claims = JSON.stringify([{ slot: "debezium", connector: "earlier", tables: [] }]);
     await db.run(`COMMENT ON PUBLICATION dbz_publication IS 'Read by Vitrine Connect: ${claims}'`);
-    expect(await failureOf({})).toContain("connector earlier");
+    expect(await failureOf({ "slot.name": "debezium" })).toContain("connector earlier");
     expect(await (await start({}, offset)).next()).toEqual(["c t 2"]);
   });
 

@@ -1,5 +1,6 @@
 /** The CDC task: a snapshot, then the stream. It confirms to PostgreSQL only positions that are stored (IO52). */
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { firstOf } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
@@ -11,12 +12,20 @@ import { envelopeFormat } from "./records/envelope.ts";
 import type { Relation } from "./database/pgoutput.ts";
 import { IncrementalSnapshots } from "./incremental/incremental-snapshots.ts";
 import { hasChannel, hasSignalTable } from "./incremental/settings.ts";
-import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
+import {
+  type LogPosition,
+  type SlotRecord,
+  hasLegacyTypes,
+  offsetOf,
+  positionOf,
+  slotFields,
+  slotOf,
+} from "./position.ts";
 import { CatalogWatch } from "./consistency/catalog-watch.ts";
 import { LedgerKeeper } from "./consistency/ledger-keeper.ts";
 import { LedgerStore, descriptionPartition } from "./consistency/ledger-store.ts";
 import { type Session, openSession } from "./session.ts";
-import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
+import { DEFAULT_SLOT, type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { tableShape } from "./records/table-shape.ts";
 
 /** A position that moves without records is stored at most this often. */
@@ -43,6 +52,9 @@ export class PostgresSourceTask implements SourceTask {
   #position: LogPosition | null = null;
   /** The position that the last batch or checkpoint stores. */
   #offered: LogPosition | null = null;
+  #slot: SlotRecord | null = null;
+  /** The offset that records a new slot before the snapshot, which may fail without storing any other. */
+  #slotOffset: SourceOffset | null = null;
   #needsSnapshot = false;
   #checkpointMs = -Infinity;
   #stored: LogPosition | null = null;
@@ -56,10 +68,12 @@ export class PostgresSourceTask implements SourceTask {
     const { "snapshot.mode": mode, "legacy.types.enabled": isLegacy } = this.#config;
     const prefix = topicPrefix(this.#config);
     const sourcePartition = { server: prefix };
-    const [stored = null, copy = null] = await context.offsets([
+    const [offset = null, copy = null] = await context.offsets([
       sourcePartition,
       descriptionPartition(sourcePartition),
     ]);
+    const stored = offset?.["unsent"] === true ? null : offset;
+    this.#slot = slotOf(offset);
     const config = (this.#config = { ...this.#config, "legacy.types.enabled": isLegacy ?? hasLegacyTypes(stored) });
     if (isLegacy === null && config["legacy.types.enabled"])
       context.log(
@@ -80,6 +94,7 @@ export class PostgresSourceTask implements SourceTask {
       headers,
       envelope: envelopeFormat(config),
       sourcePartition,
+      slotName: () => this.#slot?.name ?? DEFAULT_SLOT,
       warn: (message) => context.log("warn", message),
     };
     this.#store = new LedgerStore(sourcePartition, stored, copy);
@@ -93,7 +108,7 @@ export class PostgresSourceTask implements SourceTask {
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     try {
       const read = await this.#read(signal);
-      const records = read.length === 0 ? read : read.with(-1, this.#keeper.marked(read.at(-1)!));
+      const records = read.length === 0 ? read : read.with(-1, this.#marked(read.at(-1)!));
       if (records.length > 0) this.#offered = this.#position;
       return this.#config["legacy.types.enabled"] ? records.map(markedLegacy) : records;
     } catch (error) {
@@ -104,11 +119,14 @@ export class PostgresSourceTask implements SourceTask {
   }
 
   checkpoint(): SourceOffset | null {
-    if (this.#store.isCopyDue) return this.#store.takeCopy();
-    if (this.#needsSnapshot || this.#position === null || !this.#hasMoved) return null;
-    this.#offered = this.#position;
-    const { sourcePartition } = this.#records;
-    const offset = this.#keeper.marked({ sourcePartition, sourceOffset: offsetOf(this.#position) });
+    if (this.#slotOffset === null && this.#store.isCopyDue) return this.#store.takeCopy();
+    let offset = this.#slotOffset;
+    this.#slotOffset = null;
+    if (offset === null) {
+      if (this.#needsSnapshot || this.#position === null || !this.#hasMoved) return null;
+      this.#offered = this.#position;
+      offset = this.#marked({ sourcePartition: this.#records.sourcePartition, sourceOffset: offsetOf(this.#position) });
+    }
     return this.#config["legacy.types.enabled"] ? markedLegacy(offset) : offset;
   }
 
@@ -132,6 +150,12 @@ export class PostgresSourceTask implements SourceTask {
     return `PostgreSQL at ${host}:${port}/${database}`;
   }
 
+  /** Adds the slot and the ledger to an offset. */
+  #marked<Located extends SourceOffset>(located: Located): Located {
+    const sourceOffset = { ...located.sourceOffset, ...(this.#slot && slotFields(this.#slot)) };
+    return this.#keeper.marked({ ...located, sourceOffset });
+  }
+
   #confirm(session: Session): void {
     const [stored, { system, timeline, lsn }] = [this.#stored, this.#position!];
     // The stored position may still be that of a cluster that has been replaced or restored.
@@ -149,6 +173,7 @@ export class PostgresSourceTask implements SourceTask {
       await this.#disconnect();
       return [];
     }
+    if (this.#slotOffset !== null) return [];
     if ("stream" in session) return this.#readChanges(session, signal);
     const { value, done } = await session.snapshot.next();
     if (done || value.at(-1)!.sourceOffset["snapshot"] !== true) {
@@ -168,6 +193,7 @@ export class PostgresSourceTask implements SourceTask {
       context: this.#records,
       watch: this.#watch,
       position: this.#position,
+      slot: this.#slot,
       needsSnapshot: this.#needsSnapshot,
       storedPosition: async () => {
         const [stored = null] = await context.offsets([this.#records.sourcePartition]);
@@ -176,7 +202,15 @@ export class PostgresSourceTask implements SourceTask {
       onSilence: (isSilent) => context.reportConnection(isSilent ? `${this.#source} does not respond` : null),
     });
     if (connections !== this.#connections) return session;
+    const isNew = this.#position === null;
+    const hasNewSlot = session.slot?.state === "created" && !isDeepStrictEqual(session.slot, this.#slot);
+    this.#slot = session.slot;
     this.#position = session.position;
+    if (hasNewSlot && "snapshot" in session) {
+      // With `unsent`, the next task is as new as this one.
+      const sourceOffset = { ...offsetOf(session.position), snapshot: true, ...(isNew && { unsent: true }) };
+      this.#slotOffset = this.#marked({ sourcePartition: this.#records.sourcePartition, sourceOffset });
+    }
     this.#needsSnapshot = "snapshot" in session;
     this.#confirm(session);
     context.reportConnection(null);

@@ -7,10 +7,21 @@ import type { RecordContext } from "./records/change-records.ts";
 import type { Connections } from "./database/connection.ts";
 import { lsnNumber } from "./database/lsn.ts";
 import { isSignalTable } from "./incremental/settings.ts";
-import { type LogPosition, resumeProblem } from "./position.ts";
+import { type LogPosition, type SlotRecord, resumeProblem } from "./position.ts";
 import type { CatalogWatch } from "./consistency/catalog-watch.ts";
 import { ReplicationStream } from "./database/replication-stream.ts";
-import { createSlot, dropSlot, enableFailover, inspectServer, lockSlot, replicationName } from "./database/slot.ts";
+import { type ClaimHistory, slotClaims } from "./database/claims.ts";
+import { DEFAULT_SLOT, topicPrefix } from "./settings.ts";
+import {
+  announceSnapshot,
+  chooseSlot,
+  createSlot,
+  dropSlot,
+  enableFailover,
+  inspectServer,
+  lockSlot,
+  replicationName,
+} from "./database/slot.ts";
 import { beginSnapshot, readSnapshot } from "./database/snapshot-reader.ts";
 
 export interface SessionPlan {
@@ -20,14 +31,17 @@ export interface SessionPlan {
   readonly watch: CatalogWatch;
   /** null: the connector is new. */
   readonly position: LogPosition | null;
+  readonly slot: SlotRecord | null;
   readonly needsSnapshot: boolean;
   /** Reads the stored position again: a previous task may have stored one after this task started. */
   readonly storedPosition: () => Promise<LogPosition | null>;
   readonly onSilence: (isSilent: boolean) => void;
 }
 
-/** `position` is where streaming starts, after the snapshot if there is one. */
-export type Session = { readonly position: LogPosition } & (
+const DROPPED = "the slot was dropped when the connector was deleted";
+
+/** `position` is where streaming starts, after the snapshot if there is one. `slot` is null if none is needed. */
+export type Session = { readonly position: LogPosition; readonly slot: SlotRecord | null } & (
   | { readonly snapshot: AsyncGenerator<SourceRecord[]> }
   | { readonly stream: ReplicationStream; readonly catalog: Catalog; readonly client: Client }
 );
@@ -35,7 +49,7 @@ export type Session = { readonly position: LogPosition } & (
 export async function openSession(connections: Connections, plan: SessionPlan): Promise<Session> {
   const { connector, rules, context } = plan;
   const { config, warn } = context;
-  const { "slot.name": slot, "snapshot.mode": mode } = config;
+  const { "snapshot.mode": mode, "database.dbname": database } = config;
   const client = await connections.open();
   const checkPartitions = async (viaRoot: boolean) => {
     if (viaRoot) for (const { partition, root } of await listPartitions(client)) rules.checkPartition(partition, root);
@@ -47,26 +61,37 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     );
     const position = plan.position ?? { lsn: lsnNumber(rows[0]!.lsn), change: 0, system: null };
     await checkPartitions(config["publish.via.partition.root"]);
-    return { position, snapshot: readSnapshot(client, { rules, context, publication: null, position }) };
+    return {
+      position,
+      slot: plan.slot,
+      snapshot: readSnapshot(client, { rules, context, publication: null, position }),
+    };
   }
 
   const replication = await connections.openReplication(replicationName(connector));
+  const isDropped = plan.slot?.state === "dropped";
+  // The offsets of earlier releases name no slot.
+  const recorded = isDropped ? null : (plan.slot?.name ?? (plan.position && DEFAULT_SLOT));
+  const slot = config["slot.name"] ?? recorded ?? (await chooseSlot(client, connector, database));
   const unlock = await lockSlot(client, slot);
-  const server = await inspectServer(client, replication, { slot, connector, isNew: plan.position === null });
+  const isNew = plan.position === null;
+  const server = await inspectServer(client, replication, { slot, connector, isNew: isNew || isDropped });
   const trustsSlot = config["offset.mismatch.strategy"] !== "trust_offset";
   const problemOf = (position: LogPosition | null) => position && resumeProblem(position, server, trustsSlot);
   let { position: resumed, needsSnapshot } = plan;
-  const problem = problemOf(resumed);
+  const problem = isDropped && !isNew ? DROPPED : problemOf(resumed);
   if (problem !== null) {
-    const stored = await plan.storedPosition();
+    const stored = isDropped ? null : await plan.storedPosition();
     // An earlier position would hide that records were sent for changes which the server no longer has.
     resumed = stored !== null && stored.lsn > resumed!.lsn && problemOf(stored) === null ? stored : null;
     if (resumed === null) {
       const message = `cannot resume from the replication slot ${slot}: ${problem}`;
-      needsSnapshot ||= mode === "when_needed" || mode === "always";
+      needsSnapshot ||=
+        mode === "when_needed" || mode === "always" || (isDropped && mode !== "no_data" && mode !== "never");
       if (!needsSnapshot && mode === "replica")
         throw new Error(`${message}; to copy the tables again, stop the connector, reset its offsets and resume it`);
-      if (!needsSnapshot) throw new Error(`${message}; to take a new snapshot, set snapshot.mode=when_needed`);
+      if (!needsSnapshot)
+        throw new Error(`${message}; to take a new snapshot, set snapshot.mode=when_needed, or reset the offsets`);
       warn(`${message}; taking a new snapshot`);
     }
   }
@@ -75,16 +100,26 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     ...rules,
     isCaptured: (table) => rules.isCaptured(table) || isSignalTable(config, table),
   };
+  const claim = (await slotClaims(client, slot)).find((one) => one.connector === connector);
+  const needsSlot = server.slot === null || server.slot.isLost;
+  const isCreated = needsSlot || claim?.createdSlot || (plan.slot?.name === slot && plan.slot.state === "created");
+  const [prefix, own] = [topicPrefix(config), { name: slot, state: isCreated ? "created" : "found" } as const];
+  const hasSent = claim?.sentTo === prefix;
+  const history: ClaimHistory = {
+    ...(isCreated && { createdSlot: true }),
+    ...((hasSent || !needsSnapshot) && { sentTo: prefix }),
+  };
   // The publication must be older than every change that the slot decodes.
   const { viaRoot, unreadable, truncated } = await plan.watch.open(client, {
-    plan: { config, rules: published, connector },
+    plan: { config, rules: published, connector, slot, history },
     takesSnapshot: needsSnapshot,
-    isNew: plan.position === null,
+    isNew,
+    isReset: isNew && hasSent,
     gap: resumed === null ? problem : resumeProblem(resumed, server, false),
   });
   await checkPartitions(viaRoot);
   if (server.slot?.isLost) await dropSlot(replication, slot);
-  const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;
+  const created = needsSlot ? await createSlot(replication, slot) : null;
   const lsn = created?.lsn ?? server.slot!.confirmedLsn;
   const position = {
     ...(resumed !== null && resumed.lsn >= lsn ? resumed : { lsn, change: 0 }),
@@ -94,6 +129,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   };
   const publication = config["publication.name"];
   if (needsSnapshot) {
+    await announceSnapshot(client, slot);
     await beginSnapshot(client, created?.snapshot ?? null);
     if (created === null) await plan.watch.cutSnapshot(client);
     await unlock();
@@ -104,12 +140,12 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     };
     const onEmpty = plan.watch.keeper.noteEmpty;
     const snapshot = readSnapshot(client, { rules: readable, context, publication, position, truncated, onEmpty });
-    return { position, snapshot };
+    return { position, slot: own, snapshot };
   }
   const failoverProblem = config["slot.failover"] ? await enableFailover(client, replication, slot) : null;
   plan.watch.keeper.setServerProblems(failoverProblem === null ? [] : [failoverProblem]);
   const options = { slot, publication, from: position.lsn, onSilence: plan.onSilence };
   const stream = await ReplicationStream.open(replication, options);
   await unlock();
-  return { position, stream, catalog: new Catalog(client), client };
+  return { position, slot: own, stream, catalog: new Catalog(client), client };
 }

@@ -66,6 +66,7 @@ test.each<[setting: string, valid: string[], invalid: string[]]>([
   ["column.truncate.to.1.charsets", [], ["a"]],
   ["column.mask.hash.SHA-2560.with.salt.x", [], ["a"]],
   ["column.mask.hash.HmacMD5.with.salt.x", [], ["a"]],
+  ["slot.drop.on.stop", ["false"], ["true"]],
   ["table.ignore.builtin", ["true"], ["false"]],
   ["provide.transaction.metadata", ["false"], []],
   ["snapshot.query.mode", ["select_all"], ["custom"]],

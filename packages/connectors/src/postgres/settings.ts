@@ -125,8 +125,9 @@ const REPLICATION = {
   "plugin.name": { type: "string", doc: "The connector always uses pgoutput.", default: "pgoutput", hidden: true },
   "slot.name": {
     type: "string",
-    doc: "The replication slot, which is created if it is missing. Each connector needs its own.",
-    default: DEFAULT_SLOT,
+    doc: "The replication slot, which is created if it is missing. Unset: debezium, or a name of its own if another connector has that.",
+    default: null,
+    earlierDefault: DEFAULT_SLOT,
     check: (value) =>
       /^[a-z0-9_]{1,63}$/.test(value) ? null : "may contain only lower-case letters, digits and underscores",
   },
@@ -233,6 +234,8 @@ const UNSUPPORTED = {
   "message.prefix.include.list": unsupportedSetting("logical decoding messages are not captured; use an outbox table"),
   "snapshot.query.mode": unsupportedSetting("use snapshot.select.statement.overrides", "select_all"),
   "replica.identity.autoset.values": unsupportedSetting("run ALTER TABLE ... REPLICA IDENTITY yourself"),
+  // Only `validate` rejects it, because earlier releases stored and ignored it.
+  "slot.drop.on.stop": { type: "string", doc: "Not supported.", default: "false", hidden: true },
   "slot.stream.params": unsupportedSetting("select tables with the publication and the include lists"),
   "database.initial.statements": unsupportedSetting("set session parameters with ALTER ROLE ... SET"),
   "database.sslfactory": unsupportedSetting(

@@ -24,7 +24,7 @@ async function watching(settings: Settings = {}, first: Partial<Opening> = { isN
   const [watch, client] = [new CatalogWatch(rules, context, null, keeper), await db.open(settings)];
   const open = (opening: Partial<Opening> = {}) =>
     watch.open(client, {
-      plan: { config, rules, connector: "orders" },
+      plan: { config, rules, connector: "orders", slot: "debezium" },
       takesSnapshot: false,
       isNew: false,
       gap: null,

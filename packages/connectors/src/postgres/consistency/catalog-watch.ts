@@ -12,7 +12,7 @@ import type { CaptureRules } from "../records/capture-rules.ts";
 import type { RecordContext } from "../records/change-records.ts";
 import { sentTables } from "./description.ts";
 import type { LedgerKeeper } from "./ledger-keeper.ts";
-import { afterGap, isCurrent, newLedger, truncatedTables, withReads, withReadsDone } from "./ledger.ts";
+import { afterGap, isCurrent, newLedger, truncatedTables, withReads, withReadsDone, withTruncates } from "./ledger.ts";
 import { currentCut, isPrimary, writersOf } from "./log-queries.ts";
 import { Observer } from "./observer.ts";
 import { readProblem } from "./problems.ts";
@@ -31,6 +31,8 @@ export interface Opening {
   readonly takesSnapshot: boolean;
   /** The connector has no position. */
   readonly isNew: boolean;
+  /** It has none because its offsets were reset, so copies exist. */
+  readonly isReset?: boolean;
   /** Why changes before the new position are lost, if they are. */
   readonly gap: string | null;
 }
@@ -107,6 +109,7 @@ export class CatalogWatch {
       if (gap !== null) ledger = afterGap(keeper.ledger, newLedger(described), gap, keeper.policy);
       else if (keeper.ledger === null && !isNew && !takesSnapshot)
         ledger = afterUpgrade(ledger, this.#stored, tables, keeper.policy);
+      if (opening.isReset === true && takesSnapshot) ledger = withTruncates(ledger, keeper.policy);
       const wanted = takesSnapshot ? tables.filter(this.#rules.isInSnapshot) : [];
       const blocked = wanted.filter((table) => readProblem(described.facts, table, this.#rules) !== null);
       unreadable = new Set(blocked.map(({ oid }) => oid));
@@ -116,7 +119,8 @@ export class CatalogWatch {
       // The snapshot is their read. If it is interrupted, they still need their truncate.
       const readable = new Set(wanted.map(({ oid }) => oid)).difference(unreadable);
       this.#truncated = truncatedTables(keeper.ledger!, keeper.policy).intersection(readable);
-      if (this.#truncated.size > 0) keeper.update(withReads(keeper.ledger!, this.#truncated, false));
+      const covered = keeper.policy.replacesCopies && gap !== null ? readable : this.#truncated;
+      if (covered.size > 0) keeper.update(withReads(keeper.ledger!, covered, false));
       keeper.setFacts(described.facts, publication.isFollowed);
     }
     keeper.pending = null;

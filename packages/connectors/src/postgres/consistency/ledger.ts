@@ -120,6 +120,14 @@ export function withReads(ledger: Ledger, oids: ReadonlySet<number>, needsRead: 
   return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? { ...one, needsRead } : one)) };
 }
 
+/** For a snapshot whose copies may have any rows. */
+export function withTruncates(ledger: Ledger, policy: Policy): Ledger {
+  const entries = ledger.entries.map((one) =>
+    policy.replaces(one.table.name) ? { ...one, needsTruncate: true } : one,
+  );
+  return { ...ledger, entries };
+}
+
 /** A read or a snapshot has sent every row of these tables, after a truncate if they needed one. */
 export function withReadsDone(ledger: Ledger, oids: ReadonlySet<number>): Ledger {
   const done = ({ needsTruncate: _needsTruncate, ...entry }: Entry) => ({ ...entry, needsRead: false });

@@ -2,7 +2,8 @@ import { describe, expect, test } from "vitest";
 import { PARTITIONED, READER, tables, useDatabase } from "../../../test/cdc-database.ts";
 import { type Settings, contextOf, naming } from "../../../test/cdc-samples.ts";
 import { RetriableError } from "../../retriable-error.ts";
-import { preparePublication, slotUsers } from "./publication.ts";
+import { preparePublication } from "./publication.ts";
+import { slotClaims } from "./claims.ts";
 import { ReplicationStream } from "./replication-stream.ts";
 import { type SlotUser, createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./slot.ts";
 
@@ -16,7 +17,12 @@ const OTHER_SLOT = "SELECT pg_create_logical_replication_slot('other', 'pgoutput
 
 async function prepare(settings: Settings = {}, isOwnedOnly = false) {
   const client = await db.open(settings);
-  const plan = { ...contextOf(settings), connector: settings["slot.name"] ?? "orders", isOwnedOnly };
+  const plan = {
+    ...contextOf(settings),
+    connector: settings["slot.name"] ?? "orders",
+    slot: settings["slot.name"] ?? "debezium",
+    isOwnedOnly,
+  };
   const publication = await preparePublication(client, plan).finally(() => client.end());
   return { ...publication, tables: (await db.published()).join("") };
 }
@@ -47,7 +53,7 @@ describe("publications (IO59)", () => {
     async (comment) => {
       await db.run(tables("a"), CREATE, `COMMENT ON PUBLICATION dbz_publication IS '${comment}'`);
       expect([(await prepare()).tables, (await prepare(mode("filtered"))).tables]).toEqual(["", "a"]);
-      expect([await db.run(COMMENT), await slotUsers(await db.open(), "debezium")]).toEqual([[comment], []]);
+      expect([await db.run(COMMENT), await slotClaims(await db.open(), "debezium")]).toEqual([[comment], []]);
     },
   );
 
@@ -64,12 +70,12 @@ describe("publications (IO59)", () => {
       { slot: "debezium", connector: "orders", tables: oids },
       { slot: "other", connector: "other", tables: oids },
       { slot: "passive", connector: "passive", tables: [] },
-    ];
+    ].map((claim) => ({ ...claim, createdPublication: true }));
     expect(await db.run(COMMENT)).toEqual([`Read by Vitrine Connect: ${JSON.stringify(claims)}`]);
     const version = () => db.run(COMMENT.replace("description", "xmin"));
     const before = await version();
     await prepare(only("d"));
-    expect([await version(), await slotUsers(await db.open(), "other")]).toEqual([before, ["other"]]);
+    expect([await version(), await slotClaims(await db.open(), "other")]).toEqual([before, [claims[1]]]);
   });
 
   test.each(["disabled", "no_tables"])("no table is removed while a slot in the mode %s may read it", async (name) => {

@@ -1,28 +1,22 @@
-/**
- * Creates the publication and keeps its tables in step with the settings (IO59). Connectors may share one, so its
- * comment records which connector reads which tables through which slot.
- */
+/** Creates the publication, keeps its tables in step with the settings, and removes it after the last reader (IO59). */
 import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import type { CatalogFacts, TableFacts } from "./catalog-facts.ts";
 import { listTables } from "./catalog.ts";
+import { type Claim, type ClaimHistory, claimsOf, hasUnknownReader, storeClaims } from "./claims.ts";
 import { codeOf, INSUFFICIENT_PRIVILEGE, quoted, sqlName, UNDEFINED_TABLE } from "./connection.ts";
 import type { TableName } from "./pgoutput.ts";
 import { readFacts } from "./read-facts.ts";
 import { blocksWrites } from "./replica-identity.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
 
-interface Claim {
-  readonly slot: string;
-  readonly connector: string;
-  readonly tables: readonly number[];
-}
-
 export interface PublicationPlan {
   readonly config: PostgresSourceConfig;
   readonly rules: CaptureRules;
   readonly connector: string;
+  readonly slot: string;
+  readonly history?: ClaimHistory;
   /** Another user's table is left out, instead of failing the task. */
   readonly isOwnedOnly?: boolean;
 }
@@ -42,45 +36,7 @@ interface PublicationRow {
   readonly comment: string | null;
 }
 
-const COMMENT_PREFIX = "Read by Vitrine Connect: ";
 const NAMES_SHOWN_MAX = 20;
-
-/** null: the comment is a user's own. */
-function claimsOf(comment: string | null): readonly Claim[] | null {
-  if (comment === null) return [];
-  try {
-    return comment.startsWith(`${COMMENT_PREFIX}[`)
-      ? (JSON.parse(comment.slice(COMMENT_PREFIX.length)) as Claim[])
-      : null;
-  } catch {
-    return null;
-  }
-}
-
-async function allClaims(client: Client): Promise<Claim[]> {
-  const { rows } = await client.query<{ comment: string | null }>(
-    "SELECT obj_description(oid, 'pg_publication') AS comment FROM pg_publication",
-  );
-  return rows.flatMap(({ comment }) => claimsOf(comment) ?? []);
-}
-
-/** The connectors that have used this slot, as far as publications record it. */
-export async function slotUsers(client: Client, slot: string): Promise<string[]> {
-  return (await allClaims(client)).filter((claim) => claim.slot === slot).map(({ connector }) => connector);
-}
-
-/** Whether another slot may read the publication, whose claims are `others`, without having recorded its tables. */
-async function hasUnknownReader(client: Client, ownSlot: string, others: readonly Claim[]): Promise<boolean> {
-  const { rows } = await client.query<{ name: string }>(
-    `SELECT slot_name AS name FROM pg_replication_slots
-      WHERE plugin = 'pgoutput' AND database = current_database() AND slot_name <> $1`,
-    [ownSlot],
-  );
-  const known = new Set((await allClaims(client)).map(({ slot }) => slot));
-  return rows.some(
-    ({ name }) => !known.has(name) || others.some(({ slot, tables }) => slot === name && tables.length === 0),
-  );
-}
 
 /** Whether the connector may add the table without blocking the application's writes (CP2). */
 export const isPublishable = (facts: CatalogFacts, table: TableFacts): boolean =>
@@ -88,11 +44,11 @@ export const isPublishable = (facts: CatalogFacts, table: TableFacts): boolean =
 
 export async function preparePublication(client: Client, plan: PublicationPlan): Promise<Publication> {
   const name = plan.config["publication.name"];
-  await client.query("BEGIN");
-  await client.query("SELECT pg_advisory_xact_lock(hashtext('vitrine-connect publication'), hashtext($1))", [name]);
+  await beginLocked(client, name);
   try {
-    const publication = (await find(client, name)) ?? (await create(client, plan));
-    const isManaged = await updateTables(client, publication, plan);
+    const found = await find(client, name);
+    const publication = found ?? (await create(client, plan));
+    const isManaged = await updateTables(client, publication, plan, found === undefined);
     await client.query("COMMIT");
     const isFollowed = isManaged && publication.writable === "t";
     return { viaRoot: publication.via_root === "t", isFollowed };
@@ -104,6 +60,35 @@ export async function preparePublication(client: Client, plan: PublicationPlan):
       { cause: error },
     );
   }
+}
+
+/** Withdraws a deleted connector's claim, and drops the publication if a connector created it and none can need it. */
+export async function releasePublication(client: Client, name: string, slot: string, connector: string): Promise<void> {
+  await beginLocked(client, name);
+  const publication = await find(client, name);
+  const claims = (publication?.writable === "t" && claimsOf(publication.comment)) || [];
+  const own = claims.find((claim) => claim.slot === slot && claim.connector === connector);
+  if (own !== undefined) {
+    const others = claims.filter((claim) => claim !== own && !claim.isDeleted);
+    const { tables, createdPublication } = own;
+    const trace: Claim = {
+      slot,
+      connector,
+      tables,
+      ...(createdPublication && { createdPublication }),
+      isDeleted: true,
+    };
+    const remaining = others.some((claim) => claim.tables.length > 0) ? others : [...others, trace];
+    if (createdPublication && others.length === 0 && !(await hasUnknownReader(client, slot, others)))
+      await client.query(`DROP PUBLICATION ${quoted(name)}`);
+    else await storeClaims(client, name, remaining, publication!.comment);
+  }
+  await client.query("COMMIT");
+}
+
+async function beginLocked(client: Client, name: string): Promise<void> {
+  await client.query("BEGIN");
+  await client.query("SELECT pg_advisory_xact_lock(hashtext('vitrine-connect publication'), hashtext($1))", [name]);
 }
 
 async function find(client: Client, name: string): Promise<PublicationRow | undefined> {
@@ -141,12 +126,17 @@ async function checkWritable(client: Client, publication: string): Promise<void>
 }
 
 /** Returns whether the connector manages the list of tables. */
-async function updateTables(client: Client, publication: PublicationRow, plan: PublicationPlan): Promise<boolean> {
-  const { config, rules, connector } = plan;
-  const { "publication.name": name, "publication.autocreate.mode": mode, "slot.name": slot } = config;
+async function updateTables(
+  client: Client,
+  publication: PublicationRow,
+  plan: PublicationPlan,
+  isNew: boolean,
+): Promise<boolean> {
+  const { config, rules, connector, slot } = plan;
+  const { "publication.name": name, "publication.autocreate.mode": mode } = config;
   const claims = claimsOf(publication.comment);
   const isWritable = publication.writable === "t" && mode !== "disabled";
-  const others = (claims ?? []).filter((claim) => claim.slot !== slot);
+  const others = (claims ?? []).filter((claim) => claim.slot !== slot && !claim.isDeleted);
   let isManaged = false;
   let claimed: number[] = [];
   if (publication.all_tables !== "t") {
@@ -175,10 +165,15 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
     }
   }
   if (claims === null || !isWritable) return isManaged;
-  const all = [...others, { slot, connector, tables: claimed }].toSorted((a, b) => (a.slot < b.slot ? -1 : 1));
-  const comment = COMMENT_PREFIX + JSON.stringify(all);
-  if (comment !== publication.comment)
-    await client.query(`COMMENT ON PUBLICATION ${quoted(name)} IS ${client.escapeLiteral(comment)}`);
+  const isCreated = isNew || claims.some(({ createdPublication }) => createdPublication);
+  const own: Claim = {
+    slot,
+    connector,
+    tables: claimed,
+    ...plan.history,
+    ...(isCreated && { createdPublication: true }),
+  };
+  await storeClaims(client, name, [...others, own], publication.comment);
   return isManaged;
 }
 

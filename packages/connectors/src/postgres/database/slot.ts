@@ -1,10 +1,11 @@
 /** Inspects, creates and drops the connector's replication slot. */
+import { crc32 } from "node:zlib";
 import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { APPLICATION_NAME, codeOf, quoted } from "./connection.ts";
 import { lsnNumber } from "./lsn.ts";
 import type { ServerState } from "../position.ts";
-import { slotUsers } from "./publication.ts";
+import { slotClaims } from "./claims.ts";
 import { branchPoints } from "./timeline.ts";
 import { DEFAULT_SLOT } from "../settings.ts";
 
@@ -26,6 +27,7 @@ interface SlotRow {
 }
 
 const UNDEFINED_FILE = "58P01";
+const DUPLICATE_OBJECT = "42710";
 
 /** Identifies the connector in `pg_stat_replication`, within what PostgreSQL keeps of a name. */
 export const replicationName = (connector: string): string =>
@@ -37,15 +39,50 @@ export async function lockSlot(client: Client, slot: string): Promise<() => Prom
   return () => client.query("SELECT pg_advisory_unlock_all()");
 }
 
-/** Throws if the slot exists but is not this connector's to read (IO59). */
-export async function inspectServer(client: Client, replication: Client, user: SlotUser): Promise<ServerState> {
+export async function findSlot(client: Client, slot: string): Promise<SlotRow | undefined> {
   const { rows } = await client.query<SlotRow>(
     `SELECT confirmed_flush_lsn AS lsn, plugin, database, database = current_database() AS is_here, wal_status,
             active_pid, application_name
        FROM pg_replication_slots LEFT JOIN pg_stat_activity ON pid = active_pid WHERE slot_name = $1`,
-    [user.slot],
+    [slot],
   );
-  const [slot] = rows;
+  return rows[0];
+}
+
+/** Slot names apply to the whole database cluster, so this one depends on the database too. */
+export function derivedSlot(connector: string, database: string): string {
+  const readable = connector.toLowerCase().replaceAll(/\W/g, "_").slice(0, 40);
+  return `vitrine_${readable}_${crc32(JSON.stringify([database, connector])).toString(16)}`;
+}
+
+const snapshotName = (slot: string) => `${APPLICATION_NAME} snapshot ${slot}`.slice(0, 63);
+
+/** Shows that the slot is in use, although nothing reads it during the snapshot on this connection. */
+export async function announceSnapshot(client: Client, slot: string): Promise<void> {
+  await client.query("SELECT set_config('application_name', $1, false)", [snapshotName(slot)]);
+}
+
+/**
+ * The slot of a connector that has none yet and names none: Debezium's default, so that it can take over from Debezium,
+ * unless that is another connector's. It locks the default slot.
+ */
+export async function chooseSlot(client: Client, connector: string, database: string): Promise<string> {
+  await lockSlot(client, DEFAULT_SLOT);
+  const derived = derivedSlot(connector, database);
+  if ((await findSlot(client, derived)) !== undefined) return derived;
+  const [row, claims] = [await findSlot(client, DEFAULT_SLOT), await slotClaims(client, DEFAULT_SLOT)];
+  if (row !== undefined && (row.plugin !== "pgoutput" || row.is_here !== "t")) return derived;
+  if (claims.length > 0 && !claims.some((claim) => claim.connector === connector)) return derived;
+  if (row === undefined || claims.length > 0) return DEFAULT_SLOT;
+  const snapshots = "SELECT FROM pg_stat_activity WHERE application_name = $1";
+  const isInSnapshot = (await client.query(snapshots, [snapshotName(DEFAULT_SLOT)])).rows.length > 0;
+  const isRead = row.active_pid !== null && row.application_name !== replicationName(connector);
+  return isInSnapshot || isRead ? derived : DEFAULT_SLOT;
+}
+
+/** Throws if the slot exists but is not this connector's to read (IO59). */
+export async function inspectServer(client: Client, replication: Client, user: SlotUser): Promise<ServerState> {
+  const slot = await findSlot(client, user.slot);
   if (slot !== undefined) await checkOwner(client, slot, user);
   const [identity] = (await replication.query<Record<"systemid" | "timeline" | "xlogpos", string>>("IDENTIFY_SYSTEM"))
     .rows;
@@ -100,16 +137,21 @@ async function checkOwner(client: Client, row: SlotRow, { slot, connector, isNew
     throw mayBeOwn ? new RetriableError(message) : new Error(message);
   }
   if (!isNew || slot !== DEFAULT_SLOT) return;
-  const users = await slotUsers(client, slot);
+  const users = (await slotClaims(client, slot)).map((claim) => claim.connector);
   if (users.length > 0 && !users.includes(connector))
     throw new Error(`${taken(`belongs to the connector ${users[0]}`)}, or drop the slot if that connector is gone`);
 }
 
 /** The exported snapshot is that of exactly `lsn`. It lasts until the next command on `replication`. */
 export async function createSlot(replication: Client, slot: string): Promise<{ lsn: bigint; snapshot: string }> {
-  const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
-    `CREATE_REPLICATION_SLOT ${quoted(slot)} LOGICAL pgoutput EXPORT_SNAPSHOT`,
-  );
+  const { rows } = await replication
+    .query<{ consistent_point: string; snapshot_name: string }>(
+      `CREATE_REPLICATION_SLOT ${quoted(slot)} LOGICAL pgoutput EXPORT_SNAPSHOT`,
+    )
+    .catch((error: Error) => {
+      // The lock does not apply to a connector of another database.
+      throw codeOf(error) === DUPLICATE_OBJECT ? new RetriableError(error.message, { cause: error }) : error;
+    });
   return { lsn: lsnNumber(rows[0]!.consistent_point), snapshot: rows[0]!.snapshot_name };
 }
 

@@ -15,6 +15,8 @@ export interface RecordContext {
   readonly config: PostgresSourceConfig;
   readonly envelope: EnvelopeFormat;
   readonly sourcePartition: Position;
+  /** Known once the task has connected. */
+  readonly slotName: () => string;
   /** Every record has these. */
   readonly headers: readonly ConnectHeader[];
   readonly warn: (message: string) => void;

@@ -51,9 +51,9 @@ class ReplicaRecords implements TableRecords {
   }
 
   #record(body: Omit<ReplicaEvent, "source">, read: ReplicaEvent["source"]["read"], offset: Position): SourceRecord {
-    const { config, sourcePartition } = this.#context;
+    const { config, sourcePartition, slotName } = this.#context;
     const [{ schema, name: table }, { lsn, change }] = [this.shape.table, positionOf(offset)];
-    const source = { schema, table, slot: config["slot.name"], position: `${hex(lsn, 16)}-${hex(change, 10)}`, read };
+    const source = { schema, table, slot: slotName(), position: `${hex(lsn, 16)}-${hex(change, 10)}`, read };
     const value: ReplicaEvent = { ...body, source };
     return { topic: topicPrefix(config), partition: 0, value: { value }, sourcePartition, sourceOffset: offset };
   }
