@@ -3,6 +3,7 @@ import { type SettingFault, defineSource } from "@vitrine/connect/plugin";
 import { withoutStaleExactValues } from "../jdbc/exact-values.ts";
 import { typeHeader } from "../jdbc/type-headers.ts";
 import { cleanUp } from "./clean-up.ts";
+import { postProcessorErrors } from "./large-values/settings.ts";
 import { snapshotSelects } from "./records/capture-rules.ts";
 import { maskOf } from "./records/column-masks.ts";
 import { listFilter } from "./records/name-lists.ts";
@@ -32,6 +33,7 @@ function validate(config: PostgresSourceConfig): SettingFault[] {
     ...[...config["column.mask.with.N.chars"].keys()].flatMap((setting) => attempt(setting, () => maskOf(setting))),
     ...attempt("snapshot.select.statement.overrides", () => snapshotSelects(config)),
     ...replicaErrors(config),
+    ...postProcessorErrors(config),
     ...(/^true$/i.test(config["slot.drop.on.stop"]) ? [{ setting: "slot.drop.on.stop", message: DROPS_ON_STOP }] : []),
     ...(isIncluded ? [] : [{ setting: "database.dbname", message: excluded }]),
   ];

@@ -259,12 +259,14 @@ export class PostgresSourceTask implements SourceTask {
     return [];
   }
 
-  async #readBatch({ stream, catalog }: Streaming, signal: AbortSignal, waitMs: number): Promise<SourceRecord[]> {
+  async #readBatch({ changes, catalog }: Streaming, signal: AbortSignal, waitMs: number): Promise<SourceRecord[]> {
+    const items = await changes.read(this.#config["max.batch.size"], signal, waitMs);
+    if (items === null) return this.#disconnect().then(() => []);
     const records: SourceRecord[] = [];
     let position = this.#position!;
     const { system, timeline } = position;
     const snapshots = this.#snapshots;
-    for (const item of await stream.read(this.#config["max.batch.size"], signal, waitMs)) {
+    for (const item of items) {
       if (item.op === "progress") {
         this.#keeper.reach(item.lsn);
         if (item.lsn > position.lsn)

@@ -7,6 +7,8 @@ import type { RecordContext } from "./records/change-records.ts";
 import type { Connections } from "./database/connection.ts";
 import { lsnNumber } from "./database/lsn.ts";
 import { isSignalTable } from "./incremental/settings.ts";
+import { CompleteChanges } from "./large-values/complete-changes.ts";
+import { readsLargeValues } from "./large-values/settings.ts";
 import { type LogPosition, type SlotRecord, resumeProblem } from "./position.ts";
 import type { CatalogWatch } from "./consistency/catalog-watch.ts";
 import { ReplicationStream } from "./database/replication-stream.ts";
@@ -43,7 +45,13 @@ const DROPPED = "the slot was dropped when the connector was deleted";
 /** `position` is where streaming starts, after the snapshot if there is one. `slot` is null if none is needed. */
 export type Session = { readonly position: LogPosition; readonly slot: SlotRecord | null } & (
   | { readonly snapshot: AsyncGenerator<SourceRecord[]> }
-  | { readonly stream: ReplicationStream; readonly catalog: Catalog; readonly client: Client }
+  | {
+      readonly stream: ReplicationStream;
+      /** What the task reads instead of the stream. */
+      readonly changes: Pick<CompleteChanges, "read">;
+      readonly catalog: Catalog;
+      readonly client: Client;
+    }
 );
 
 export async function openSession(connections: Connections, plan: SessionPlan): Promise<Session> {
@@ -147,5 +155,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const options = { slot, publication, from: position.lsn, onSilence: plan.onSilence };
   const stream = await ReplicationStream.open(replication, options);
   await unlock();
-  return { position, slot: own, stream, catalog: new Catalog(client), client };
+  // A replica's sink leaves a column as it is if an update lacks it.
+  const changes = readsLargeValues(config) && mode !== "replica" ? new CompleteChanges(stream, client, rules) : stream;
+  return { position, slot: own, stream, changes, catalog: new Catalog(client), client };
 }

@@ -78,6 +78,14 @@ test.each<[setting: string, valid: string[], invalid: string[]]>([
   for (const value of invalid) expect(await rejected({ [setting]: value })).toEqual([setting]);
 });
 
+test.each(["", "post.processors."])("Debezium's reselect processor is accepted with the prefix %j", async (prefix) => {
+  const [type, unavailable] = [`${prefix}r.type`, `${prefix}r.reselect.unavailable.values`];
+  const valid = { "post.processors": "r", [type]: "io.debezium.processors.reselect.ReselectColumnsPostProcessor" };
+  expect(await rejected({ ...valid, [unavailable]: "true" })).toEqual([]);
+  expect(await rejected({ ...valid, [type]: "Own", [unavailable]: "false" })).toEqual([type, unavailable]);
+  expect(await rejected({ ...valid, "post.processors": "other" })).toEqual([type, "post.processors"]);
+});
+
 test.each(["schema", "table", "column"])("Debezium 1's %s lists are rejected with their new names", (part) => {
   const { errors } = parse({ [`${part}.whitelist`]: "a", [`${part}.blacklist`]: "b" });
   expect([...errors.values()].join()).toMatch(new RegExp(`${part}.include.list.*${part}.exclude.list`));

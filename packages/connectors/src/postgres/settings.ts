@@ -1,7 +1,7 @@
 /** The settings of the PostgreSQL CDC source, named as in Debezium. */
 import { type ConfigOf, DEFAULTS_SETTING, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
-import { UNAVAILABLE } from "../unavailable-value.ts";
 import { SIGNAL_SETTINGS } from "./incremental/settings.ts";
+import { LARGE_VALUE_SETTINGS } from "./large-values/settings.ts";
 import { keyColumnsError, listError } from "./records/name-lists.ts";
 
 export const DEFAULT_SLOT = "debezium";
@@ -205,12 +205,6 @@ const FORMAT = {
     default: null,
     oneOf: ["fail", "warn", "skip"],
   },
-  "unavailable.value.placeholder": {
-    type: "string",
-    doc: "Sent instead of a large value that an update did not change.",
-    default: UNAVAILABLE,
-    check: (value) => (/^(?:hex:|$)/.test(value) ? "must not be empty or start with hex:" : null),
-  },
   "topic.delimiter": { type: "string", doc: "Separates the parts of a topic name.", default: ".", check: topicPart },
   "schema.name.adjustment.mode": choice("How schema names are made valid for Avro.", ...NAME_MODES),
   "field.name.adjustment.mode": choice("How field names are made valid for Avro.", ...NAME_MODES),
@@ -244,7 +238,6 @@ const UNSUPPORTED = {
     "org.postgresql.ssl.NonValidatingFactory",
   ),
   converters: unsupportedSetting("custom converters are Java classes; use the handling modes or a transform"),
-  "post.processors": unsupportedSetting("to receive unchanged large values, set REPLICA IDENTITY FULL"),
   "sourceinfo.struct.maker": unsupportedSetting(
     "change the source field with a transform",
     "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker",
@@ -256,6 +249,7 @@ export const POSTGRES_SETTINGS = {
   ...SELECTION,
   ...REPLICATION,
   ...FORMAT,
+  ...LARGE_VALUE_SETTINGS,
   ...SIGNAL_SETTINGS,
   ...UNSUPPORTED,
   ...DEFAULTS_SETTING,

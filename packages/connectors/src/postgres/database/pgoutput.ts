@@ -48,6 +48,8 @@ export interface RowChange {
   readonly lsn: bigint;
   readonly before: Tuple | null;
   readonly after: Tuple | null;
+  /** Once unchanged large values were looked up: the positions of those that are missing, or may be later ones. */
+  readonly uncertain?: readonly number[];
 }
 
 /** Every transaction that committed before `lsn` has been received. */

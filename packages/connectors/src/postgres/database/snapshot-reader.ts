@@ -67,7 +67,7 @@ export async function* readSnapshot(client: Client, plan: SnapshotPlan): AsyncGe
 }
 
 /** A table that is rewritten after the snapshot's moment, as by ALTER TABLE, would look empty. */
-async function lockTables(client: Client, tables: readonly TableName[]): Promise<void> {
+export async function lockTables(client: Client, tables: readonly TableName[]): Promise<void> {
   const changed = new RetriableError("a table was dropped or rewritten while the snapshot started");
   try {
     // Unlike LOCK TABLE, this needs only column privileges.

@@ -105,7 +105,7 @@ function hasColumnsOf(read: Relation, logged: Relation): boolean {
   );
 }
 
-function sizeOf({ before, after }: RowChange): number {
+export function sizeOf({ before, after }: RowChange): number {
   const values = [...(before ?? []), ...(after ?? [])];
   return values.reduce((sum, value) => sum + (typeof value === "string" ? value.length : 0), 0);
 }

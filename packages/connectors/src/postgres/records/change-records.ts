@@ -8,6 +8,7 @@ import { qualifiedName } from "./capture-rules.ts";
 import type { EnvelopeFormat, EventSource } from "./envelope.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
 import { type Field, type Row, RowFormat } from "./row-format.ts";
+import { placeholderOf } from "../large-values/settings.ts";
 import { type PostgresSourceConfig, hasEarlierDefaults } from "../settings.ts";
 import type { TableShape } from "./table-shape.ts";
 
@@ -27,6 +28,8 @@ export type TableRecords = Pick<ChangeRecords, "shape" | "read" | "of">;
 /** Stands for the truncate that precedes the rows of a read. */
 export const READ_START: Tuple = [];
 
+/** Names the fields of `after` whose large value may be a later one of that row, or is the placeholder (IO54b). */
+const UNCERTAIN_HEADER = "__vitrine.value.uncertain";
 const NOTHING: SchemaAndValue = { value: null };
 
 export class ChangeRecords {
@@ -43,7 +46,7 @@ export class ChangeRecords {
     this.shape = shape;
     this.#context = context;
     const { config, warn } = context;
-    const common = { warn, placeholder: config["unavailable.value.placeholder"] };
+    const common = { warn, placeholder: placeholderOf(config) };
     const onFailure = config["event.converting.failure.handling.mode"];
     const name = shape.schemaPrefix;
     this.#keys = new RowFormat(shape.key, { ...common, name: `${name}.Key`, isOptional: false, onFailure: null });
@@ -60,7 +63,16 @@ export class ChangeRecords {
     );
   }
 
-  of({ op, before, after, lsn, transaction }: RowChange, offset: Position): SourceRecord[] {
+  of(change: RowChange, offset: Position): SourceRecord[] {
+    const [records, { uncertain }] = [this.#recordsOf(change, offset), change];
+    const fields = uncertain === undefined ? [] : this.shape.value.filter(({ index }) => uncertain.includes(index));
+    const last = records.at(-1);
+    if (fields.length === 0 || !(last?.value.value as Row | null | undefined)?.["after"]) return records;
+    const header = { key: UNCERTAIN_HEADER, value: fields.map(({ name }) => name).join() };
+    return records.with(-1, { ...last!, headers: [...last!.headers!, header] });
+  }
+
+  #recordsOf({ op, before, after, lsn, transaction }: RowChange, offset: Position): SourceRecord[] {
     const { config, headers } = this.#context;
     const skipped = config["skipped.operations"];
     const source: EventSource = { lsn, timeUs: transaction.commitTimeUs, transaction, snapshot: null };

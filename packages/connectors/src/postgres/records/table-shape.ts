@@ -7,6 +7,7 @@ import { columnDefault } from "../types/column-default.ts";
 import { columnKind } from "../types/column-kind.ts";
 import type { ColumnMask } from "./column-masks.ts";
 import type { Field } from "./row-format.ts";
+import { placeholderOf } from "../large-values/settings.ts";
 import { type PostgresSourceConfig, topicPrefix } from "../settings.ts";
 import { UnrepresentableValue, type ValueKind, textKind } from "../types/value-kind.ts";
 
@@ -61,7 +62,7 @@ function plainField(column: TableColumn, kind: ValueKind, config: PostgresSource
   // With legacy types, a default would give keys a new schema id, and so another partition.
   const hasDefault = isRequired && expression !== null && config["legacy.types.enabled"] !== true;
   const initial = hasDefault ? columnDefault(expression, type, kind) : undefined;
-  const marker = config["unavailable.value.placeholder"];
+  const marker = placeholderOf(config);
   const isHstoreJson = type.name === "hstore" && kind.schema.type === "string";
   return {
     name: adjustedName(column.name, config["field.name.adjustment.mode"], false),
@@ -113,7 +114,7 @@ function masked(
   // Debezium cuts the hash to the column's length.
   const hasLength = !isKey && (type.name === "varchar" || type.name === "bpchar") && type.modifier > 4;
   const read = (text: string) => mask.hash(text).slice(0, hasLength ? type.modifier - 4 : undefined);
-  const ifUnchanged = unavailableValue(schema, config["unavailable.value.placeholder"]);
+  const ifUnchanged = unavailableValue(schema, placeholderOf(config));
   return { ...field, schema, read, isAltered: null, ifNotLogged: isRequired ? read("") : null, ifUnchanged };
 }
 
