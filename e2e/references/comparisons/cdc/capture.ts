@@ -1,8 +1,11 @@
 /** Runs the workload on one PostgreSQL server while connectors capture it. */
+import { readFileSync } from "node:fs";
 import pg from "pg";
 import { waitFor } from "../../../fixtures/cluster/cluster.ts";
 import { type OtherServer, startPostgres } from "../../../fixtures/connect/other-servers.ts";
 import { CHANGES, RUNS, SETUP } from "./workload.ts";
+
+const MANUAL_PAGE = new URL("../../../../apps/docs/connect/connector-postgres-cdc.md", import.meta.url);
 
 /** Runs each statement in its own transaction and returns the rows of the last. */
 export async function execute(server: OtherServer, ...statements: readonly string[]): Promise<unknown[]> {
@@ -29,6 +32,11 @@ export async function startSourceServer(program: string): Promise<OtherServer> {
 
 export const createTables = (server: OtherServer) => execute(server, ...SETUP);
 
+/** The settings that the manual gives for Debezium's format. */
+const DEBEZIUM_FORMAT = JSON.parse(
+  /## Debezium's format\n[^`]*```json\n([^`]*)```/.exec(readFileSync(MANUAL_PAGE, "utf8"))![1]!,
+) as Record<string, string>;
+
 /** The same settings for both implementations; only the slots differ. */
 export function configsFor(server: OtherServer, implementation: string): Record<string, string>[] {
   return [...RUNS].map(([name, settings]) => ({
@@ -45,10 +53,7 @@ export function configsFor(server: OtherServer, implementation: string): Record<
     "publication.autocreate.mode": "disabled",
     "decimal.handling.mode": "precise",
     "time.precision.mode": "adaptive",
-    "include.unknown.datatypes": "false",
-    "event.converting.failure.handling.mode": "warn",
-    "extended.headers.enabled": "true",
-    "extended.envelope.enabled": "true",
+    ...DEBEZIUM_FORMAT,
     ...settings,
   }));
 }

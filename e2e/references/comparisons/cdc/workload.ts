@@ -231,6 +231,7 @@ export const RUNS: ReadonlyMap<string, Readonly<Record<string, string>>> = new M
     {
       "schema.exclude.list": "types,keys,shapes,Odd.*",
       "column.include.list": "hr\\..*\\.(email|city),public.done.id",
+      "message.key.columns": "hr\\..*:id",
       "snapshot.include.collection.list": "hr.pay",
       "skipped.operations": "u",
       "tombstones.on.delete": "false",

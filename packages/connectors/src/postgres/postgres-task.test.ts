@@ -194,7 +194,7 @@ describe("streaming", () => {
   test("an offset of an earlier release keeps its column types unless the settings say otherwise (IO54a)", async () => {
     const old = { lsn: (await stopped())["lsn"]!, change: 0 };
     await db.run("ALTER TABLE t ADD span interval; UPDATE t SET span = '1 s' WHERE id = 1");
-    const current = await start({ "legacy.types.enabled": "false" }, old);
+    const current = await start({ ...EARLIER, "legacy.types.enabled": "false" }, old);
     current.isStoring = false;
     expect(eventOf((await current.take(2))[1]!).after).toEqual({ id: 1, span: 1_000_000 });
     await current.stop();
@@ -220,6 +220,24 @@ describe("streaming", () => {
     const second = await start(settings, first.offset);
     expect(await second.next()).toEqual(["r t 2"]);
     expect(second.offset).not.toHaveProperty("incremental_snapshot");
+  });
+
+  test("the offsets of an incremental snapshot show no masked key (IS5)", async () => {
+    await db.run(
+      "CREATE TABLE signals (id int PRIMARY KEY, type text, data text)",
+      "CREATE TABLE t (id text PRIMARY KEY); INSERT INTO t VALUES ('secret a'), ('secret b'), ('secret c')",
+    );
+    const task = await start({
+      "table.include.list": "public.t",
+      "signal.data.collection": "public.signals",
+      "incremental.snapshot.chunk.size": "1",
+      "column.mask.hash.SHA-256.with.salt.x": "public.t.id",
+    });
+    await task.take(3);
+    await db.run(`INSERT INTO signals VALUES (1, 'execute-snapshot', '{"data-collections": ["public.t"]}')`);
+    const records = await task.take(3);
+    expect(new Set(records.map(summaryOf)).size).toBe(3);
+    expect(JSON.stringify(records.map(({ sourceOffset }) => sourceOffset))).toMatch(/^(?!.*secret).*incremental_snap/);
   });
 
   test("a new table is read, and a rename that was undone is a problem (CP12 CP13)", async () => {

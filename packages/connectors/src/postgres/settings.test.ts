@@ -173,3 +173,8 @@ test.each([
   const { config } = parse({ "signal.data.collection": name, "signal.enabled.channels": channel });
   expect(isSignalTable(config, nameOf("s.T"))).toBe(expected);
 });
+
+test("every connector uses TLS if the server offers it", () => {
+  for (const defaults of ["0.6", "0.7"])
+    expect(parse({ "vitrine.defaults": defaults }).config["database.sslmode"]).toBe("prefer");
+});

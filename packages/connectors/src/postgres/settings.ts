@@ -34,9 +34,9 @@ const CONNECTION = {
   "database.dbname": { type: "string", doc: "The database to capture.", importance: "high" },
   "database.sslmode": choice(
     "Whether to use TLS, and whether to verify the server's certificate authority and host name.",
+    "prefer",
     "disable",
     "allow",
-    "prefer",
     "require",
     "verify-ca",
     "verify-full",
@@ -186,7 +186,10 @@ const FORMAT = {
     "connect",
     "isostring",
   ),
-  "interval.handling.mode": choice("Intervals as microseconds, or as exact ISO strings.", "numeric", "string"),
+  "interval.handling.mode": {
+    ...choice("Intervals as exact ISO strings, or as microseconds, with a month of 30.4375 days.", "string", "numeric"),
+    earlierDefault: "numeric",
+  },
   "binary.handling.mode": choice("How bytea values are sent.", "bytes", "base64", "base64-url-safe", "hex"),
   "hstore.handling.mode": choice("How hstore values are sent.", "json", "map"),
   "legacy.types.enabled": {
@@ -208,6 +211,13 @@ const FORMAT = {
   "topic.delimiter": { type: "string", doc: "Separates the parts of a topic name.", default: ".", check: topicPart },
   "schema.name.adjustment.mode": choice("How schema names are made valid for Avro.", ...NAME_MODES),
   "field.name.adjustment.mode": choice("How field names are made valid for Avro.", ...NAME_MODES),
+  "required.fields.enabled": {
+    ...flag(
+      "As in Debezium, a NOT NULL column is a required field, which has its default or zero if it is unknown.",
+      false,
+    ),
+    earlierDefault: true,
+  },
   "extended.envelope.enabled": flag("Add the rest of Debezium's envelope, such as ts_us, ts_ns and sequence.", false),
   "extended.headers.enabled": flag("Add Debezium's __debezium.context headers.", false),
 } as const satisfies SettingDefs;

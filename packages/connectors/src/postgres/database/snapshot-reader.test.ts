@@ -71,7 +71,8 @@ test("only published and included columns and rows are read, also by a user's st
   await expect(rows(select("SELECT note FROM t"))).rejects.toThrow("public.t.id");
   await expect(rows(READER)).rejects.toMatchObject({ code: "42501" });
   await db.run("GRANT SELECT (id, note) ON t TO reader");
-  expect(await rows({ ...READER, "column.include.list": ".*note" })).toEqual([{ note: "a" }, { note: "b" }]);
+  const listed = { "column.include.list": ".*note", "message.key.columns": "public.t:id" };
+  expect(await rows({ ...READER, ...listed })).toEqual([{ note: "a" }, { note: "b" }]);
 });
 
 test.each(["DROP TABLE p", "TRUNCATE p1"])("%s after the snapshot's moment causes a retry", async (statement) => {

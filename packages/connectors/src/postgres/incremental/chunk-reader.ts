@@ -5,7 +5,7 @@ import { LOCK_NOT_AVAILABLE, LOCK_WAIT_MS, codeOf, isTransient, quoted } from ".
 import { lsnNumber } from "../database/lsn.ts";
 import type { RelationColumn } from "../database/pgoutput.ts";
 import { type PublishedTable, publishedTables } from "../database/published-tables.ts";
-import type { CaptureRules } from "../records/capture-rules.ts";
+import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { type TableShape, tableShape } from "../records/table-shape.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
 import { type Chunk, visibilityOf } from "./chunk-window.ts";
@@ -127,12 +127,15 @@ export class ChunkReader {
     const keys = found.map((row) => key.map((name) => row[names.indexOf(name)]!));
     if (new Set(keys.map((one) => JSON.stringify(one))).size < keys.length)
       throw new Error(`${key.join(", ")} is not unique; name a unique column as "surrogate-key"`);
+    const isHidden = key
+      .map((name) => `${qualifiedName(table)}.${name}`)
+      .some((column) => !this.#rules.isColumnIncluded(column) || this.#rules.masksOf(column).length > 0);
     return {
       shape,
       relation: { ...table, identity: "i", columns },
       rows: found.slice(0, size).map((row) => row.slice(0, -1)),
       sees: visibilityOf(found[0]!.at(-1)!),
-      cursor: found.length > size ? { columns: key, last: keys[size - 1]!, end } : null,
+      cursor: found.length > size ? { columns: key, last: keys[size - 1]!, end, ...(isHidden && { isHidden }) } : null,
     };
   }
 

@@ -7,6 +7,8 @@ export interface Cursor {
   readonly columns: readonly string[];
   readonly last: readonly string[];
   readonly end: readonly string[];
+  /** The settings mask or exclude a key column. Offsets are visible, so after a restart the table starts again. */
+  readonly isHidden?: true;
 }
 
 export interface TableRequest {
@@ -41,7 +43,8 @@ export function progressOf(stored: string | undefined): Progress {
 }
 
 export function storedProgress(progress: Progress): string | undefined {
-  return progress.tables.length === 0 && progress.kafka === null ? undefined : JSON.stringify(progress);
+  const tables = progress.tables.map((one) => (one.cursor?.isHidden ? { ...one, cursor: null, rows: 0 } : one));
+  return tables.length === 0 && progress.kafka === null ? undefined : JSON.stringify({ ...progress, tables });
 }
 
 /** Throws if the queue would grow too large. */

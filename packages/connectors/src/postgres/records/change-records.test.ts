@@ -8,6 +8,8 @@ import { tableRecords } from "./replica-records.ts";
 const OFFSET = { lsn: "1/A", change: 17 };
 const HEADER = { key: "common", value: "x" };
 const EXTENDED = { "extended.envelope.enabled": "true", "skipped.operations": "none" };
+const NUMERIC = { "interval.handling.mode": "numeric" };
+const REQUIRED = { "required.fields.enabled": "true" };
 const [ID, NOTE] = [
   { field: "id", schema: { type: "int32" } },
   { field: "note", schema: { type: "string", optional: true } },
@@ -158,6 +160,19 @@ describe("operations (IO53)", () => {
     expect([earlier!.toEveryPartition, earlier!.headers]).toEqual([undefined, [HEADER]]);
   });
 
+  test("a column that was not logged is null in `before`, and has no default to take its place (IO54)", () => {
+    const columns = ["id int4 NOT NULL", "n int4 NOT NULL DEFAULT 7", "card text NOT NULL"];
+    const { of } = formatOf({ "column.mask.with.2.chars": "public.t.card" }, columns);
+    const [deleted, keyless] = [of("d", ["1"], null)[0]!, of("d", [undefined, "2"], null)[0]!];
+    expect([deleted, keyless].map((record) => eventOf(record).before)).toEqual([
+      { id: 1, n: null, card: null },
+      { id: null, n: 2, card: null },
+    ]);
+    expect(fieldsOf(partOf(deleted, "before"))).toBe("id:int32 n:int32? card:string?");
+    expect(partOf(deleted, "before").fields![1]!.schema).not.toHaveProperty("default");
+    expect(fieldsOf(partOf(keyless, "before"))).toBe("id:int32? n:int32? card:string?");
+  });
+
   test("each record of a key change names the other key", () => {
     const [deleted, , created] = formatOf().of("u", ["1"], ["2"]);
     expect(deleted!.headers).toEqual([{ key: "__debezium.newkey", ...created!.key }, HEADER]);
@@ -175,22 +190,20 @@ describe("operations (IO53)", () => {
   });
 
   test("an altered value is exact in a header and in the key, and counts as a change (IO144)", () => {
-    const { of, read, warnings } = formatOf(CHANGED, ["id interval", "span interval", "n int4"]);
+    const { of, read, warnings } = formatOf({ ...CHANGED, ...NUMERIC }, ["id interval", "span interval", "n int4"]);
     const exact = (...values: string[]) => [HEADER, { key: "__vitrine.value.exact", value: naming(...values) }];
     expect(of("u", ["PT1S", "PT24H"], ["PT1S", "P1D"])).toMatchObject([
       { key: { value: { id: 1e6 } }, headers: exact("span=", "P1D") },
     ]);
     expect(of("u", ["PT1S", "P1D"], ["PT1S", "P1D"])).toEqual([]);
-    expect([read(["PT1S", "P2D", "1"]).headers, warnings]).toMatchObject([exact("P2D"), [naming("public.t.span")]]);
+    expect([read(["PT1S", "P2D", "1"]).headers, warnings]).toMatchObject([exact("P2D"), []]);
     expect(read(["P1D"])).toMatchObject({
       key: { value: { id: "P1D" } },
       value: { value: { after: { id: 86_400e6 } } },
     });
     for (const span of ["PT1H", "infinity", null, UNCHANGED] as const)
       expect(read(["PT1S", span]).headers).toEqual([HEADER]);
-    const lenient = formatOf({ "event.converting.failure.handling.mode": "skip", ...skipping("none") }, [
-      "id interval",
-    ]);
+    const lenient = formatOf({ "event.converting.failure.handling.mode": "skip", ...NUMERIC }, ["id interval"]);
     expect([lenient.read(["infinity"]).headers, lenient.of("t", null, null)[0]!.headers!.slice(0, -1)]).toEqual([
       [HEADER],
       [HEADER],
@@ -207,7 +220,7 @@ describe("values that do not fit their schema (IO55)", () => {
     [onFailure("warn"), "int64?", [1e6, null], [naming("infinity", "public.t.span", "null")]],
     [onFailure("skip"), "int64?", [1e6, null], []],
   ])("with %j the field is %s in that record only", (settings, type, values, expected) => {
-    const { of, read, warnings } = formatOf(settings, COLUMNS);
+    const { of, read, warnings } = formatOf({ ...NUMERIC, ...REQUIRED, ...settings }, COLUMNS);
     const record = of("u", ["1", "PT1S", null], ["1", "infinity", UNCHANGED])[0]!;
     expect([eventOf(record).before!["span"], eventOf(record).after!["span"]]).toEqual(values);
     expect(fieldsOf(partOf(record, "after"))).toBe(`id:int32 span:${type} note:string?`);
@@ -218,7 +231,7 @@ describe("values that do not fit their schema (IO55)", () => {
   });
 
   test("fail names the start of the value", () => {
-    expect(() => formatOf(onFailure("fail"), COLUMNS).read(["1", "x".repeat(200)])).toThrow(
+    expect(() => formatOf({ ...NUMERIC, ...onFailure("fail") }, COLUMNS).read(["1", "x".repeat(200)])).toThrow(
       / x{100} .*public\.t\.span/,
     );
   });
@@ -228,7 +241,7 @@ describe("values that do not fit their schema (IO55)", () => {
     [null, null, { type: "int32", optional: true }],
     [UNCHANGED, "__debezium_unavailable_value", { type: "string", optional: true }],
   ])("a NOT NULL column that is logged as %s is %s (IO54 IO57)", (logged, n, schema) => {
-    const record = formatOf({}, ["n int4 NOT NULL DEFAULT 7"], []).read([logged]);
+    const record = formatOf(EARLIER, ["n int4 NOT NULL DEFAULT 7"], []).read([logged]);
     expect([eventOf(record).after, partOf(record, "after").fields]).toEqual([{ n }, [{ field: "n", schema }]]);
   });
 });

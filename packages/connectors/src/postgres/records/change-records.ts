@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectHeader, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
 import { TRUNCATE_HEADER, ownValue } from "@vitrine/core";
-import { EXACT_HEADER, type ExactValue, exactHeader } from "../../jdbc/exact-values.ts";
+import { type ExactValue, exactHeader } from "../../jdbc/exact-values.ts";
 import { qualifiedName } from "./capture-rules.ts";
 import type { EnvelopeFormat, EventSource } from "./envelope.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
@@ -39,7 +39,6 @@ export class ChangeRecords {
   readonly #values: RowFormat;
   readonly #envelopes = new WeakMap<Schema, Schema>();
   readonly #alterable: readonly Field[];
-  readonly #reportedAsAltered = new Set<string>();
   #hasWarned = false;
 
   constructor(shape: TableShape, context: RecordContext) {
@@ -109,16 +108,11 @@ export class ChangeRecords {
     if (this.#alterable.length === 0 || after === null) return record;
     const row = (record.value.value as Row)["after"] as Row;
     const values: ExactValue[] = [];
-    for (const { name, column, index, isAltered } of this.#alterable) {
+    for (const { name, index, isAltered } of this.#alterable) {
       const [text, sent] = [after[index], ownValue(row, name)];
       // A value that its schema cannot hold is text already, or null on purpose.
       if (typeof text !== "string" || sent === text || sent === null || !isAltered!(text)) continue;
       values.push([name, text]);
-      if (this.#reportedAsAltered.has(column)) continue;
-      this.#reportedAsAltered.add(column);
-      this.#context.warn(
-        `the exact values of ${column} are only in the header ${EXACT_HEADER}; for an interval, set interval.handling.mode=string`,
-      );
     }
     return values.length === 0 ? record : { ...record, headers: [...record.headers!, exactHeader(row, values)] };
   }

@@ -72,11 +72,12 @@ export class RowFormat {
 
   #variant(tuples: readonly Tuple[]): RowFormat {
     const problems = this.#fields.map((field) => tuples.map((tuple) => problemOf(field, tuple)).find(Boolean));
-    const needs = this.#fields.map(({ index, schema, ifUnchanged }, at) => {
+    const needs = this.#fields.map(({ index, schema, ifUnchanged, ifNotLogged }, at) => {
       const values = tuples.map((tuple) => tuple[index]);
       if (ifUnchanged === null && values.includes(UNCHANGED)) return "text";
       if (problems[at]) return "tolerant";
-      return schema.optional !== true && values.includes(null) ? "nullable" : "";
+      const hasNull = values.includes(null) || (ifNotLogged === null && values.includes(undefined));
+      return schema.optional !== true && hasNull ? "nullable" : "";
     });
     const signature = needs.join();
     let variant = this.#variants.get(signature);
@@ -110,17 +111,17 @@ export class RowFormat {
 
 function valueOf(field: Field, value: Tuple[number]): ConnectValue {
   if (typeof value === "string") return field.read(value);
-  if (value === undefined) return field.ifNotLogged;
   if (value === UNCHANGED) {
     if (field.ifUnchanged === null) throw new UnrepresentableValue("it has no placeholder");
     return field.ifUnchanged;
   }
-  // The column became NOT NULL after this change.
-  if (field.ifNull === null && field.schema.optional !== true) throw new UnrepresentableValue("it is null");
-  return field.ifNull;
+  const substitute = value === null ? field.ifNull : field.ifNotLogged;
+  // The column became NOT NULL after this change, or is a key that was not logged.
+  if (substitute === null && field.schema.optional !== true) throw new UnrepresentableValue("it is null");
+  return substitute;
 }
 
-function nullable(field: Field): Field {
+export function nullable(field: Field): Field {
   const { default: _default, ...schema } = field.schema;
   return { ...field, schema: { ...schema, optional: true } };
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { type Settings, TABLE_NAME, contextOf, shapeOf } from "../../../test/cdc-samples.ts";
+import { EARLIER, type Settings, TABLE_NAME, contextOf, shapeOf } from "../../../test/cdc-samples.ts";
 import { tableShape } from "./table-shape.ts";
 
 const hashed = (data: string | Buffer, algorithm = "md5") =>
@@ -60,7 +60,10 @@ test.each<[string, Settings, schema: object, ifNull: unknown, ifNotLogged: unkno
   ["int4 NOT NULL", CUT, { type: "int32" }, null, 0, null],
   ["text", CUT, { type: "string", optional: true, parameters: { truncateLength: "2" } }, null, null, "?"],
 ])("a column %s with %j has substitutes for missing values (IO54 IO56)", (type, settings, ...expected) => {
-  const { schema, ifNull, ifNotLogged, ifUnchanged } = fieldOf(type, settings);
+  const { schema, ifNull, ifNotLogged, ifUnchanged } = fieldOf(type, {
+    ...settings,
+    "required.fields.enabled": "true",
+  });
   expect([schema, ifNull, ifNotLogged, ifUnchanged]).toStrictEqual(expected);
 });
 
@@ -86,9 +89,13 @@ test.each<[string, Settings, string, unknown]>([
   expect(fieldOf(type, settings).read(text)).toEqual(expected);
 });
 
-test("a key is hashed in full, never truncated, and cannot be asterisks (IO56)", () => {
+test("a key is hashed in full, and shows a hidden column only on request (IO56)", () => {
   const keyWith = (settings: Settings) => shapeOf(["id varchar(8)"], settings).key[0]!.read("abc");
-  expect([keyWith(HASH), keyWith(CUT)]).toEqual([hashed("abc"), "abc"]);
+  for (const hiding of [CUT, { "column.exclude.list": "public.t.id" }]) {
+    expect(() => keyWith(hiding)).toThrow(/public\.t\.id .* the key would show it/);
+    const allowed = [HASH, { "message.key.columns": "public.t:id" }, EARLIER];
+    expect(allowed.map((settings) => keyWith({ ...hiding, ...settings }))).toEqual([hashed("abc"), "abc", "abc"]);
+  }
   expect(() => keyWith({ ...HASH, ...STARS })).toThrow("public.t.id");
 });
 

@@ -6,9 +6,9 @@ import type { TableColumn, TableDescription } from "../database/catalog.ts";
 import { columnDefault } from "../types/column-default.ts";
 import { columnKind } from "../types/column-kind.ts";
 import type { ColumnMask } from "./column-masks.ts";
-import type { Field } from "./row-format.ts";
+import { type Field, nullable } from "./row-format.ts";
 import { placeholderOf } from "../large-values/settings.ts";
-import { type PostgresSourceConfig, topicPrefix } from "../settings.ts";
+import { type PostgresSourceConfig, hasEarlierDefaults, topicPrefix } from "../settings.ts";
 import { UnrepresentableValue, type ValueKind, textKind } from "../types/value-kind.ts";
 
 export interface TableShape {
@@ -24,6 +24,7 @@ export interface TableShape {
 export function tableShape(table: TableDescription, rules: CaptureRules, config: PostgresSourceConfig): TableShape {
   const names = table.columns.map(({ name }) => name);
   const customKey = rules.customKey(table, names);
+  const keyNames = customKey.length > 0 ? customKey : table.key;
   const fullName = (name: string) => `${qualifiedName(table)}.${name}`;
   const field = (name: string, isKey: boolean): Field[] => {
     const index = names.indexOf(name);
@@ -37,7 +38,17 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
         `the key column ${fullName(name)} cannot be masked with asterisks; use column.mask.hash, or choose another key with message.key.columns`,
       );
     const plain = { ...plainField(column, kind, config), column: fullName(name), index };
-    return [masked(isKey ? unaltered(plain) : plain, column, masks, isKey, config)];
+    const hides = !rules.isColumnIncluded(plain.column) || masked(plain, column, masks, false, config) !== plain;
+    const isExposed = isKey && hides && customKey.length === 0 && !masks.some(({ type }) => type === "hash");
+    if (isExposed && !hasEarlierDefaults(config))
+      throw new Error(
+        `the column ${plain.column} is excluded or truncated, but the key would show it; hash it with ` +
+          "column.mask.hash, or name the key's columns in message.key.columns",
+      );
+    const shown = masked(isKey ? unaltered(plain) : plain, column, masks, isKey, config);
+    if (isKey || config["required.fields.enabled"]) return [shown];
+    // `before` shares its schema with `after`, and converters would replace its nulls with a default.
+    return [{ ...(keyNames.includes(name) ? shown : nullable(shown)), ifNotLogged: null }];
   };
   const value = names.filter((name) => rules.isColumnIncluded(fullName(name))).flatMap((name) => field(name, false));
   const clash = value.find(({ name }, at) => value.findIndex((other) => other.name === name) !== at);
@@ -51,7 +62,7 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
     table,
     topic,
     schemaPrefix: adjustedName(topic, config["schema.name.adjustment.mode"], true),
-    key: (customKey.length > 0 ? customKey : table.key).flatMap((name) => field(name, true)),
+    key: keyNames.flatMap((name) => field(name, true)),
     value,
   };
 }

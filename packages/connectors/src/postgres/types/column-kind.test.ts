@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
-import { type Settings, configOf, typeOf } from "../../../test/cdc-samples.ts";
+import { EARLIER, type Settings, configOf, typeOf } from "../../../test/cdc-samples.ts";
 import { columnDefault } from "./column-default.ts";
 import { columnKind } from "./column-kind.ts";
 import { UnrepresentableValue } from "./value-kind.ts";
 
-const kindOf = (type: string, settings: Settings = {}) => columnKind(typeOf(type), configOf(settings))!;
+/** With Debezium's default for intervals. */
+const kindOf = (type: string, settings: Settings = {}) =>
+  columnKind(typeOf(type), configOf({ "interval.handling.mode": "numeric", ...settings }))!;
 const hex = (text: string) => Buffer.from(text, "hex");
 const handling = (name: string) => (mode: string) => ({ [`${name}.handling.mode`]: mode });
 const [decimal, binary] = [handling("decimal"), handling("binary")];
@@ -199,4 +201,9 @@ test.each<[string, string, unknown]>([
 ])("a column of %s with DEFAULT %s has the default %j", (types, expression, expected) => {
   for (const type of types.split(" "))
     expect(columnDefault(expression, typeOf(type), kindOf(type)), type).toEqual(expected);
+});
+
+test("an interval is exact by default, and microseconds for a stored connector", () => {
+  const read = (settings: Settings) => columnKind(typeOf("interval"), configOf(settings))!.read("P1M");
+  expect([read({}), read(EARLIER)]).toEqual(["P0Y1M0DT0H0M0S", 30.4375 * 86_400e6]);
 });
