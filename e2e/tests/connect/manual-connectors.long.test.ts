@@ -129,7 +129,7 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
     await createOrdersTable();
     await run("connector-postgres-cdc.md 1", block);
     await firstRecord("shop.public.orders").toMatchObject({
-      value: { id: 7, total: "12.50", __op: "r", __table: "orders", __deleted: "false" },
+      value: { id: 7, total: 12.5, __op: "r", __table: "orders", __deleted: "false" },
     });
   },
   async "connect-transforms.md 3"(block) {
@@ -232,7 +232,7 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
     await firstRecord("shop.public.orders").toBeDefined();
     await servers.shop.query("DELETE FROM orders");
     await eventually(() => recordsOf("shop.public.orders")).toMatchObject([
-      { value: { op: "r", after: { id: 7, total: "12.50" } } },
+      { value: { op: "r", after: { id: 7, total: 12.5 } } },
       { value: { op: "d", before: { id: 7 } } },
       { value: null },
     ]);

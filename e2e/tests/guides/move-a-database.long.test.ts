@@ -85,7 +85,8 @@ withProgram("postgres", (program) => {
     }
     expect((await run("check.sql")).stdout).toBe("Equal: ready to switch\n");
 
-    await run("DROP PUBLICATION");
+    await run("DROP SCHEMA");
+    expect(await count(old, "pg_publication")).toBe(0);
     expect(await count(old, "pg_replication_slots")).toBe(0);
     for (const query of [
       `INSERT INTO "Generated" DEFAULT VALUES RETURNING id, nextval('unused')`,

@@ -37,9 +37,9 @@ function blank(members: Members, names: readonly string[]): void {
 }
 
 export function comparedRecord(record: PrintedRecord | SourceRecord): PrintedRecord {
-  // Debezium has no header for exact values; the comparison of database copies checks ours.
+  // Debezium has no header for exact values, which the comparison of database copies checks, nor for a truncate.
   const shared = (record.headers ?? []).filter(
-    (header) => !("key" in header && header.key === "__vitrine.value.exact"),
+    (header) => !("key" in header && /^__vitrine\.(?:value\.exact|truncate)$/.test(header.key)),
   );
   const headers = shared.map((header): [string, Printed] => {
     const [name, content] = "key" in header ? [header.key, header] : header;
