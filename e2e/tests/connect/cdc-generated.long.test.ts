@@ -106,9 +106,9 @@ class Run {
   }
 
   /**
-   * The error or the problems, once the task has handled everything so far. A table that comes and goes shows that the catalog was
-   * checked, and a mark that the stream has passed that check. The first check may be followed by an older comparison,
-   * the second by the current one, and the third by the reads.
+   * The error or the problems, once the task has handled everything so far. A table that comes and goes shows that the
+   * catalog was checked, and a mark that the stream has passed that check. The first check may be followed by an older
+   * comparison, the second by the current one, and the third by the reads.
    */
   async #settled(): Promise<readonly string[]> {
     const copy = this.#copy;

@@ -111,7 +111,7 @@ export function compared(ledger: Ledger, now: TableFacts | CatalogFacts, more: C
   return afterObservation({ ...ledger, sightings: more.sightings ?? [] }, observation, { ...POLICY, ...more.policy });
 }
 
-/** What happens to a table: `truncate`, `read`, and a repair that can `send` rows, or must `empty` or `rekey` copies. */
+/** What a table gets: `truncate`, `read`, and a repair that can `send` rows, or must `empty` or `rekey` copies. */
 export function outcomeOf({ needsRead, needsTruncate, repair }: Entry): string {
   const manual = repair && (repair.needsNewKey ? "rekey" : repair.needsEmptyCopy ? "empty" : "send");
   return [needsTruncate && "truncate", needsRead && "read", manual].filter(Boolean).join(" ");

@@ -134,7 +134,7 @@ export function withReadsDone(ledger: Ledger, oids: ReadonlySet<number>): Ledger
   return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? done(one) : one)) };
 }
 
-/** The oids of the tables whose next read starts with a truncate. The settings may have changed since it was planned. */
+/** The tables whose next read starts with a truncate. The settings may have changed since it was planned. */
 export function truncatedTables({ entries }: Ledger, policy: Policy): Set<number> {
   const due = entries.filter(({ table, needsTruncate }) => needsTruncate === true && policy.replaces(table.name));
   return new Set(due.map(({ table }) => table.oid));
