@@ -1,6 +1,6 @@
 import { createElement as h } from "react";
 import { expect, onTestFinished, test } from "vitest";
-import { alice } from "../../../test/fixtures.ts";
+import { alice, topic, topicsView } from "../../../test/fixtures.ts";
 import { failure, type Setup, show } from "../../../test/page.ts";
 import { ndjson } from "../../../test/records.ts";
 import { LabPage } from "./lab-page.tsx";
@@ -74,4 +74,24 @@ test.each([
 test("a user who is not an administrator sends no dry run", async () => {
   const page = await showLab(quiet, {}, { user: alice() });
   expect([page.text("lab-reason"), page.writes]).toEqual(["Requires an administrator (ALTER on the cluster).", []]);
+});
+
+test("a finished run is shown again after a reload, with its time", async () => {
+  const end = { lab: "ends", at_ms: 9_000, outcome: "done", healthy: true, clients: [], seen: ["One was lost."] };
+  const page = await showLab(quiet, () => ndjson([begins, end]));
+  await page.click("lab-play");
+  await page.update(null);
+  labStore.setState({ run: null });
+  await page.update(h(LabPage));
+  expect(page.text("lab-result")).toBe("Results at 12:00:09 Cluster recovered One was lost.");
+});
+
+test("a full disk warns of the user's topics, even while they are idle", async () => {
+  const page = await show(h(LabPage), {
+    url: "/?scenario=full-disk",
+    views: { topics: topicsView(topic("orders", 1), topic("__consumer_offsets", 2)) },
+    http: { "POST /lab/full-disk": { ...quiet, acts: [] } },
+  });
+  expect(page.text("lab-shared")).toMatch(/rejects the writes .* This can affect your topics: orders\.$/);
+  expect(page.text()).not.toContain("stops no processes");
 });

@@ -1,19 +1,23 @@
 import { LAB_SCENARIO_NAMES, LAB_SCENARIOS, labScenario } from "@vitrine/api";
 import type { LabScenario } from "@vitrine/api";
+import { useLayoutEffect } from "react";
 import { useStore } from "zustand";
+import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { Status } from "../../ui/status.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { OutageButton } from "../faults/outage-buttons.tsx";
-import { isRunActive, labStore } from "./lab-runner.ts";
+import { isRunActive, labStore, restoreRun } from "./lab-runner.ts";
 import { ScenarioPanel } from "./scenario-panel.tsx";
 import { RunProgress } from "./run-progress.tsx";
 
 /** The Lab page: failure scenarios with their expected and measured results. */
 export function LabPage() {
   const [search, change] = useViewState();
+  const clusterId = useClusterId();
+  useLayoutEffect(() => restoreRun(clusterId), [clusterId]);
   const run = useStore(labStore, (state) => state.run);
   const chosen = oneOf(search["scenario"] ?? run?.scenario, LAB_SCENARIO_NAMES);
   const running = isRunActive(run) ? run?.scenario : undefined;

@@ -7,6 +7,7 @@ import type { LabClient, LabLine, LabScenarioName, Problem } from "@vitrine/api"
 import { ProblemError } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { sessionFetch } from "../../access/session.ts";
+import { serverNow } from "../../live/clock.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
 import { textLines } from "../../rest/text-lines.ts";
@@ -31,6 +32,7 @@ export interface LabRun {
   readonly samples: readonly LabSample[];
   /** Null while the scenario runs. */
   readonly end: (LabLine & { lab: "ends" }) | null;
+  readonly startedAtMs: number;
   /** Why the scenario failed to start or was interrupted. */
   readonly error: { readonly title: string; readonly text: string } | null;
   readonly stopping: boolean;
@@ -41,6 +43,28 @@ const samplesMax = 1_000;
 
 export const labStore = createStore<{ readonly run: LabRun | null }>(() => ({ run: null }));
 
+const storageKey = (clusterId: string) => `vitrine.lab:${clusterId}`;
+
+/** Brings back the run that this tab finished last, after a reload. */
+export function restoreRun(clusterId: string): void {
+  try {
+    const stored = sessionStorage.getItem(storageKey(clusterId));
+    if (stored !== null && labStore.getState().run === null) labStore.setState({ run: JSON.parse(stored) as LabRun });
+  } catch {
+    // Without storage, a result lasts only until the next reload.
+  }
+}
+
+function storeRun(clusterId: string): void {
+  const { run } = labStore.getState();
+  try {
+    if (run?.end) sessionStorage.setItem(storageKey(clusterId), JSON.stringify(run));
+    else sessionStorage.removeItem(storageKey(clusterId));
+  } catch {
+    // As above.
+  }
+}
+
 export function isRunActive(run: LabRun | null): boolean {
   return run !== null && run.end === null && run.error === null;
 }
@@ -48,12 +72,23 @@ export function isRunActive(run: LabRun | null): boolean {
 /** Resolves when the scenario has finished or failed. */
 export async function runScenario(
   scenario: LabScenarioName,
-  { disturb }: { readonly disturb: boolean },
+  { disturb, clusterId }: { readonly disturb: boolean; readonly clusterId: string },
 ): Promise<void> {
   if (isRunActive(labStore.getState().run)) return;
   labStore.setState({
-    run: { scenario, topics: [], groups: [], steps: [], samples: [], end: null, error: null, stopping: false },
+    run: {
+      scenario,
+      topics: [],
+      groups: [],
+      steps: [],
+      samples: [],
+      end: null,
+      error: null,
+      stopping: false,
+      startedAtMs: serverNow(),
+    },
   });
+  storeRun(clusterId);
   try {
     const response = await sessionFetch(`${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`, { method: "POST" });
     if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
@@ -63,6 +98,7 @@ export async function runScenario(
   } catch (error) {
     change((run) => ({ ...run, error: explain(error) }));
   }
+  storeRun(clusterId);
 }
 
 /** Stops the scenario early. Its stream continues until the cluster has recovered. */

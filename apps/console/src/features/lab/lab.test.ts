@@ -11,6 +11,7 @@ const run: LabRun = {
   steps: [],
   samples: [],
   end: null,
+  startedAtMs: 0,
   error: null,
   stopping: false,
 };

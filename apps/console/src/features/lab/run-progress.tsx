@@ -1,5 +1,7 @@
 import { labCell, labColumns } from "@vitrine/api";
 import type { LabClient } from "@vitrine/api";
+import { formatSecond } from "../../format/time.ts";
+import { usePreference } from "../../prefs/preferences.ts";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { ActivityChart } from "./activity-chart.tsx";
@@ -22,7 +24,7 @@ export function RunProgress({ run }: { run: LabRun }) {
     );
   return (
     <>
-      {end !== null && <Results end={end} />}
+      {end !== null && <Results end={end} atMs={run.startedAtMs + end.at_ms} />}
       <Panel title="Progress" testId="lab-story" aside={isActive ? <Status tone="accent">running</Status> : undefined}>
         <div className="flex flex-col gap-5">
           <ActivityChart samples={samples} steps={steps} isFinished={!isActive} />
@@ -48,10 +50,12 @@ export function RunProgress({ run }: { run: LabRun }) {
   );
 }
 
-function Results({ end: { clients, seen, healthy, outcome, problem } }: { end: NonNullable<LabRun["end"]> }) {
+function Results({ end, atMs }: { end: NonNullable<LabRun["end"]>; atMs: number }) {
+  const { clients, seen, healthy, outcome, problem } = end;
+  const zone = usePreference("zone");
   return (
     <Panel
-      title="Results"
+      title={`Results at ${formatSecond(atMs, zone)}`}
       testId="lab-result"
       aside={
         <Status tone={healthy ? "good" : "bad"} testId="lab-healthy">

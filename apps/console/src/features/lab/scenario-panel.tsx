@@ -9,11 +9,14 @@ import { useDenial, useMayControl } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
 import { Checkbox } from "../../ui/field.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
+import { useUserTopics } from "../topics/hidden-topics.ts";
 import { isRunActive, labStore, runScenario, stopScenario } from "./lab-runner.ts";
 import { runDisabledReason } from "./run-disabled-reason.ts";
 
@@ -25,6 +28,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const { name, title, question, expect, seconds } = scenario;
   const run = useStore(labStore, (state) => state.run);
   const isActive = isRunActive(run);
+  const clusterId = useClusterId();
   const mayControl = useMayControl();
   const denial = useDenial(ADMINISTRATOR);
   const [disturb, setDisturb] = useState(false);
@@ -60,7 +64,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
             ))}
           </ul>
         </div>
-        {!isActive && preview.data !== undefined && <Impact preview={preview.data} />}
+        {!isActive && preview.data !== undefined && <Impact scenario={scenario} preview={preview.data} />}
         {!isActive && underLoad.length > 0 && (
           <div className="rounded-md bg-warn-soft px-3 py-2.5" data-testid="lab-under-load">
             <p className="font-medium">
@@ -90,7 +94,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
               tone="primary"
               icon={<Play aria-hidden size={14} />}
               disabledReason={reason}
-              onClick={() => void runScenario(name, { disturb })}
+              onClick={() => void runScenario(name, { disturb, clusterId })}
               data-testid="lab-play"
             >
               Run
@@ -108,7 +112,20 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   );
 }
 
-function Impact({ preview: { acts } }: { preview: LabDryRun }) {
+const TOPICS_NAMED = 4;
+
+function Impact({ scenario, preview: { acts } }: { scenario: LabScenario; preview: LabDryRun }) {
+  const topics = useUserTopics();
+  // A full disk stops no process, but the broker rejects every write, whatever its topic.
+  if (acts.length === 0 && scenario.disturbs)
+    return (
+      <Notice tone="warn" testId="lab-shared">
+        For a few seconds, one broker rejects the writes to every partition that it leads, over HTTP with status 507.
+        {topics.length > 0 && ` This can affect your topics: ${topics.slice(0, TOPICS_NAMED).join(", ")}`}
+        {topics.length > TOPICS_NAMED && ` and ${formatInteger(topics.length - TOPICS_NAMED)} more`}
+        {topics.length > 0 && "."}
+      </Notice>
+    );
   if (acts.length === 0)
     return <Status tone="good">This scenario stops no processes of yours and uses its own topics and groups.</Status>;
   return (
