@@ -28,8 +28,15 @@ interface FilterProps {
 }
 
 /** The page's search field, which the `/` shortcut focuses. */
-export function FilterSearch({ label, placeholder = label, param, testId }: FilterProps & { placeholder?: string }) {
+interface SearchProps extends FilterProps {
+  placeholder?: string;
+  /** The parameter of a filter that a new search turns off. */
+  replaces?: string;
+}
+
+export function FilterSearch({ label, placeholder = label, param, replaces, testId }: SearchProps) {
   const [search, change] = useViewState();
+  const replaced = replaces === undefined || ownValue(search, param) !== undefined ? {} : { [replaces]: undefined };
   return (
     <div className="relative min-w-40 flex-1 sm:max-w-72">
       <Search aria-hidden size={14} className="absolute top-2.5 left-2.5 text-ink-3" />
@@ -39,7 +46,7 @@ export function FilterSearch({ label, placeholder = label, param, testId }: Filt
         aria-label={label}
         placeholder={placeholder}
         value={ownValue(search, param) ?? ""}
-        onChange={(event) => change({ [param]: event.target.value })}
+        onChange={(event) => change({ ...replaced, [param]: event.target.value })}
         className="field w-full pl-8"
         data-testid={testId}
       />

@@ -14,6 +14,7 @@ export const FlowNode = Type.Object({
   rate: Type.Optional(Type.Number({ description: "of a topic: offsets appended per second, by all writers" })),
   record_rate: Type.Optional(Type.Number({ description: "likewise in records; absent on an attached cluster" })),
   detail: Nullable(Type.String({ description: "for display, such as 3 partitions" })),
+  paused: Type.Optional(Type.Literal(true, { description: "a connector, query or queue that is paused or stopped" })),
   status: literals(["ok", "warning", "critical", "unknown"], {
     description: "its worst severity; unknown: its state cannot be read",
   }),

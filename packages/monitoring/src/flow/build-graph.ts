@@ -114,7 +114,9 @@ class GraphBuilder {
     const overflowing = new Set(writers.filter((writer) => writer.client_id === null).map(({ topic }) => topic));
     const isComplete = coverage === "cluster" && silentBrokers.length === 0;
     for (const stage of this.#stages) {
-      const { id } = this.#node(stage.kind, stage.name, stage.detail || null, stage.isStale);
+      const node = this.#node(stage.kind, stage.name, stage.detail || null, stage.isStale);
+      if (stage.isPaused) node.paused = true;
+      const { id } = node;
       for (const topic of stage.inputs) this.#edge("read", id, topic);
       for (const topic of writtenTopics(stage)) {
         const edge = this.#edge(topic === stage.deadLetterTopic ? "dead_letter" : "write", id, topic);
@@ -125,8 +127,9 @@ class GraphBuilder {
 
   #addReaders(): void {
     const { groups, queueReads, subscribers, seesCluster } = this.#input;
+    // A group's rate is an average of up to a minute, so it would outlast a pause.
     const read = (id: string, topic: string, { rate, lag }: Figures) =>
-      Object.assign(this.#edge("read", id, topic) ?? {}, { rate, lag });
+      Object.assign(this.#edge("read", id, topic) ?? {}, { rate: this.#nodes.get(id)?.paused ? 0 : rate, lag });
     for (const { id: name, members, isStale, reads } of groups) {
       const owner = this.#owners.get(flowNodeId("group", name));
       if (owner === undefined && !this.#isGroupShown(name)) continue;

@@ -216,3 +216,11 @@ test("FW15: clients that read without a group are nodes on request, unless they 
       .join(),
   ).toContain("Readers without a group");
 });
+
+test("FW6: a paused stage is marked and reads nothing, although its group's average rate has not fallen yet", () => {
+  const queries = INPUT.pipeline.queries.map((query) => ({ ...query, state: "PAUSED" as const }));
+  const { nodes, edges } = graphOf({ pipeline: { ...INPUT.pipeline, queries } });
+  expect(nodes.filter(({ paused }) => paused).map(({ id, status }) => [id, status])).toEqual([["query:Q", "ok"]]);
+  expect(edges.find(({ to }) => to === "query:Q")).toMatchObject({ rate: 0, lag: 9 });
+  expect(graphOf().edges.find(({ to }) => to === "query:Q")!.rate).toBeGreaterThan(0);
+});

@@ -7,6 +7,8 @@ export interface Stage {
   readonly name: string;
   readonly detail: string;
   readonly isStale: boolean;
+  /** A user has paused or stopped it. */
+  readonly isPaused: boolean;
   readonly inputs: readonly string[];
   readonly outputs: readonly string[];
   readonly deadLetterTopic: string | null;
@@ -31,6 +33,7 @@ export function stagesOf({ connectors, queries, applications, queues }: Pipeline
         name,
         detail: `${type === "unknown" ? "" : `${type}, `}${shown.toLowerCase()}`,
         isStale,
+        isPaused: shown === "PAUSED" || shown === "STOPPED",
         inputs: type === "sink" ? topics : [],
         outputs: type === "source" ? topics : [],
         deadLetterTopic,
@@ -46,6 +49,7 @@ export function stagesOf({ connectors, queries, applications, queues }: Pipeline
       name: queue,
       detail: isStale ? "state unknown" : paused ? "paused" : workers === null ? "" : counted(workers, "worker"),
       isStale,
+      isPaused: !isStale && paused === true,
       inputs: topics,
       outputs: [],
       deadLetterTopic: settings.dead_letter_topic,
@@ -64,6 +68,7 @@ function topologyStage(kind: FlowKind, name: string, clientId: string, of: Obser
     name,
     detail,
     isStale,
+    isPaused: detail === "paused",
     inputs,
     outputs,
     deadLetterTopic: null,

@@ -43,7 +43,8 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
       </svg>
       {visible.map(({ placed: { label }, edge: { from, to, kind, rate, lag } }) => {
         if (label === null || !contains(drawn, label)) return null;
-        const isStuck = lag !== 0 && flow.nodes.get(to)!.problems.length > 0;
+        const { problems, paused = false } = flow.nodes.get(to)!;
+        const isStuck = lag !== 0 && (problems.length > 0 || paused);
         return (
           <div
             key={`${from}>${to}`}

@@ -36,6 +36,11 @@ export const STATUSES: Record<FlowNode["status"], { label: string; tone: Tone; s
   critical: { label: "Critical", tone: "bad", severity: 3 },
 };
 
+/** A pause is no problem, but it explains why nothing flows, so it is marked like one. */
+export function statusOf({ status, paused }: FlowNode): { label: string; tone: Tone } {
+  return status === "ok" && paused ? { label: "Paused", tone: "note" } : STATUSES[status];
+}
+
 export function worstFirst(a: FlowNode, b: FlowNode): number {
   return STATUSES[b.status].severity - STATUSES[a.status].severity;
 }
@@ -78,13 +83,13 @@ export function edgeText({ kind, to, rate, lag }: FlowEdge): string {
 /** A node's name, between the icons of its kind and of its problem. */
 export function NodeName({ node }: { node: FlowNode }) {
   const { icon: Icon, label } = KINDS[node.kind];
-  const status = STATUSES[node.status];
+  const status = statusOf(node);
   const StatusIcon = toneIcons[status.tone];
   return (
     <span className="flex min-w-0 items-center gap-1" title={problemOf(node) ?? `${label} ${nameOf(node)}`}>
       <Icon role="img" aria-label={label} size={13} className="shrink-0 text-ink-3" />
       <span className="truncate">{cardNameOf(node)}</span>
-      {node.status !== "ok" && (
+      {(node.status !== "ok" || node.paused) && (
         <StatusIcon
           role="img"
           aria-label={status.label}

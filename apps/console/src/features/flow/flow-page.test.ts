@@ -1,6 +1,6 @@
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
-import { flowGraph, flowNode, problem, problemsView } from "../../../test/fixtures.ts";
+import { flowGraph, flowNode, NOT_ATTACHED, problem, problemsView } from "../../../test/fixtures.ts";
 import { show } from "../../../test/page.ts";
 import { FlowLinks } from "./flow-links.tsx";
 import { FlowPage } from "./flow-page.tsx";
@@ -114,4 +114,36 @@ test("a resource links to its neighbours, busy ones first, and to the broken sta
   expect(page.links().slice(2)).toEqual(["/queues/mail", "/groups/billing", "/flow?focus=topic:big"]);
   await page.update(h(FlowLinks, { kind: "topic", name: "orders" }));
   expect(page.lines().slice(0, 2)).toEqual(["Upstream crm shop", "Downstream BIG"]);
+});
+
+test("a new search turns Only problems off, and so finds a healthy resource", async () => {
+  const page = await showFlow("problems=1&as=table");
+  await page.fill("flow-search", "idle");
+  expect([page.value("flow-problems"), page.text("flow-count")]).toEqual([false, "1 of 8 resources, 1 with problems"]);
+});
+
+test("a paused stage is marked, and so is what an active fault rule names or has hit", async () => {
+  const nodes = graph.nodes.map((node) => (node.id === "queue:mail" ? { ...node, paused: true } : node));
+  const fault = (id: number, state: string, rule: object, hits: object[] = []) => ({
+    id,
+    state,
+    rule,
+    last_hits: hits,
+    description: "It fails",
+  });
+  const faults = [
+    fault(1, "active", { group: "billing" }, [{ topic: "big" }]),
+    fault(2, "expired", { topic: "orders" }),
+    fault(3, "active", { count_only: true }),
+  ];
+  const http = { ...NOT_ATTACHED, "GET /cluster/flow": { ...graph, nodes }, "GET /faults": { faults } };
+  const page = await show(h(FlowPage), { url: "/flow?internal=1", http });
+  expect(
+    ["queue:mail", "group:billing", "topic:big", "topic:orders"].map((id) => page.text(`flow-node-${id}`)),
+  ).toEqual([
+    "Queue mail Paused",
+    "Consumer group billing Warning Fault rule 1: It fails",
+    "Topic big Warning Fault rule 1: It fails",
+    "Topic 18.0/s orders",
+  ]);
 });

@@ -13,6 +13,8 @@ import { Panel } from "../../ui/panel.tsx";
 import { PolledContent } from "../../ui/polled-content.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { TableSwitch } from "../../ui/table-switch.tsx";
+import { useFaults } from "../faults/use-faults.ts";
+import { withFaultMarks } from "./fault-marks.ts";
 import { FlowCanvas } from "./flow-canvas.tsx";
 import { activeIds, around, indexFlow, withoutIdle } from "./flow-index.ts";
 import { nameOf } from "./flow-labels.tsx";
@@ -35,7 +37,9 @@ export function FlowPage() {
   const hidesIdle = search["active"] === "1";
   const asTable = search["as"] === "table";
   const polled = useFlow({ focus, internal });
-  const graph = polled.last?.data;
+  const faults = useFaults()?.rules;
+  const unmarked = polled.last?.data;
+  const graph = useMemo(() => unmarked && withFaultMarks(unmarked, faults ?? []), [unmarked, faults]);
   const text = useDeferredValue(q.trim().toLowerCase());
   const isFiltered = text !== "" || onlyProblems;
   const all = useMemo(() => indexFlow(graph ?? { nodes: [], edges: [] }), [graph]);
@@ -81,7 +85,7 @@ export function FlowPage() {
       actions={<TableSwitch testId="flow-as-table" />}
     >
       <FilterBar clears={["q", "problems", "active"]}>
-        <FilterSearch label="Name contains" param="q" testId="flow-search" />
+        <FilterSearch label="Name contains" param="q" replaces="problems" testId="flow-search" />
         <FilterSwitch label="Only problems" param="problems" testId="flow-problems" />
         <FilterSwitch label="Hide idle" param="active" testId="flow-active" />
         <FilterSwitch label="Show internal topics" param="internal" testId="flow-internal" />

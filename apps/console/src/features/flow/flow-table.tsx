@@ -6,7 +6,7 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { FlowIndex } from "./flow-index.ts";
-import { briefProblemOf, isOffsetRate, nameOf, NodeName, STATUSES, worstFirst } from "./flow-labels.tsx";
+import { briefProblemOf, isOffsetRate, nameOf, NodeName, STATUSES, statusOf, worstFirst } from "./flow-labels.tsx";
 
 /** An edge, or a node without edges. */
 interface Row {
@@ -52,7 +52,9 @@ const columns: readonly Column<Row>[] = [
     grow: 1.5,
     priority: 3,
     cell: ({ subject }) =>
-      subject.status !== "ok" && <Status tone={STATUSES[subject.status].tone}>{briefProblemOf(subject)}</Status>,
+      (subject.status !== "ok" || subject.paused) && (
+        <Status tone={statusOf(subject).tone}>{briefProblemOf(subject) ?? statusOf(subject).label}</Status>
+      ),
   },
 ];
 

@@ -5,12 +5,13 @@ import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { ShortName } from "../../ui/short-name.tsx";
 import { Status, toneText } from "../../ui/status.tsx";
-import { briefProblemOf, KINDS, cardNameOf, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
+import { briefProblemOf, KINDS, cardNameOf, nameOf, problemOf, statusOf } from "./flow-labels.tsx";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX, type Point } from "./pipeline-layout.ts";
 
 const FRAMES = {
   critical: "border-g-red bg-bad-soft ring-1 ring-g-red",
   warning: "border-g-orange bg-warn-soft ring-1 ring-g-orange",
+  paused: "border-g-purple bg-note-soft ring-1 ring-g-purple",
   unknown: "border-dashed border-g-muted bg-raised",
 } as const;
 
@@ -36,10 +37,14 @@ export const NodeCard = memo(function NodeCard({
   onSelect,
 }: NodeCardProps) {
   const { icon: Icon, label, tone } = KINDS[node.kind];
-  const status = STATUSES[node.status];
+  const status = statusOf(node);
   const problem = problemOf(node);
   const isTopic = node.kind === "topic";
-  const healthyFrame = isTopic ? "border-g-blue/60 bg-accent-soft" : "border-g-muted/70 bg-surface";
+  const healthyFrame = node.paused
+    ? FRAMES.paused
+    : isTopic
+      ? "border-g-blue/60 bg-accent-soft"
+      : "border-g-muted/70 bg-surface";
   return (
     <li
       data-node={node.id}
@@ -78,7 +83,7 @@ export const NodeCard = memo(function NodeCard({
           <ShortName name={cardNameOf(node)} among={names} />
         </span>
         {node.detail !== null && <span className="truncate text-2xs text-ink-2">{node.detail}</span>}
-        {problem !== null && (
+        {(problem !== null || node.paused) && (
           <Status soft tone={status.tone} className="absolute -top-3.5 right-1.5 h-5 border border-current">
             {status.label}
           </Status>

@@ -8,8 +8,9 @@ import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Status } from "../../ui/status.tsx";
 import { ProblemItems } from "../problems/problem-items.tsx";
+import { isFaultMark } from "./fault-marks.ts";
 import { type Direction, type FlowIndex, neighbours } from "./flow-index.ts";
-import { edgeText, KINDS, nameOf, NodeLink, STATUSES, worstFirst } from "./flow-labels.tsx";
+import { edgeText, KINDS, nameOf, NodeLink, statusOf, worstFirst } from "./flow-labels.tsx";
 
 const LISTED_MAX = 50;
 
@@ -26,7 +27,7 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
   const problems = (useProblemList()?.problems ?? []).filter((cause) =>
     [cause, ...cause.symptoms].some(({ id }) => node.problems.some((own) => own.id === id)),
   );
-  const status = STATUSES[node.status];
+  const status = statusOf(node);
   return (
     <Drawer
       title={nameOf(node)}
@@ -54,6 +55,11 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
           </Button>
         </div>
         <ProblemItems problems={problems} />
+        {node.problems.filter(isFaultMark).map(({ id, title }) => (
+          <Link key={id} from="/c/$id" to="/c/$id/clients" className="link wrap-anywhere">
+            {title}
+          </Link>
+        ))}
         <Edges flow={flow} id={node.id} direction="upstream" />
         <Edges flow={flow} id={node.id} direction="downstream" />
       </div>
