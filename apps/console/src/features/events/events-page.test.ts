@@ -1,4 +1,4 @@
-import type { LiveEvent } from "@vitrine/api";
+import { describeEvent, type LiveEvent } from "@vitrine/api";
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
 import { ago } from "../../../test/fixtures.ts";
@@ -152,4 +152,33 @@ test("recent events end at the time of a historical view", async () => {
   expect(partitions()).toEqual(["__consumer_offsets-7", "audit-4"]);
   await page.run(() => pointInTimeStore.setState({ pointInTime: { at: "6", offset: 6, ts: ago(40), error: null } }));
   expect(partitions()).toEqual(["audit-4", "orders-3"]);
+});
+
+test("the events before a restart come from the history, and none is listed twice", async () => {
+  const [fenced, back] = [broker(2, "fenced"), broker(2, "unfenced")];
+  const step = (at: number, ts: number, e: LiveEvent) => ({
+    at,
+    ts,
+    changes: 1,
+    events: [{ text: describeEvent(e), e }],
+  });
+  const data = [
+    step(1, ago(600), back),
+    step(2, ago(300), fenced),
+    step(3, ago(60) - 20, back),
+    step(4, ago(9), fenced),
+  ];
+  const page = await show(h(EventsPage), {
+    events: [
+      [ago(60), back],
+      [ago(9), fenced],
+    ],
+    http: { "GET /cluster/history": { data, quorum_losses: [] } },
+  });
+  expect(page.texts("event-row").map((text) => /^(\d+:\d+).* is (\w+)/.exec(text)!.slice(1).join(" "))).toEqual([
+    "11:59 fenced",
+    "11:59 online",
+    "11:55 fenced",
+    "11:50 online",
+  ]);
 });

@@ -9,6 +9,7 @@ import { isPointInTime } from "../../live/point-in-time.ts";
 import { useEvents, useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
+import { useHistory } from "../../rest/use-history.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -18,6 +19,7 @@ import { useInteraction } from "../../ui/table/use-interaction.ts";
 import { useFrozen } from "../../ui/use-frozen.ts";
 import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
+import { earlierEvents } from "./earlier-events.ts";
 import { EventDrawer } from "./event-drawer.tsx";
 import { isInternal, nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-attributes.ts";
 import { EventIcon } from "./event-line.tsx";
@@ -30,10 +32,12 @@ export function EventsPage() {
   const [search, change] = useViewState();
   const { isInteracting, handlers, watch, setScrolled } = useInteraction();
   const live = useEvents();
-  const { events, total } = useFrozen(
-    useMemo(() => ({ events: live, total: eventLog.total }), [live]),
+  const { retained, total } = useFrozen(
+    useMemo(() => ({ retained: live, total: eventLog.total }), [live]),
     isInteracting,
   );
+  const steps = useHistory()?.data;
+  const events = useMemo(() => [...earlierEvents(steps ?? [], retained), ...retained], [steps, retained]);
   const brokers = useRowKeys("cluster");
   const type = LIVE_EVENT_TYPES.find((known) => known === search["type"]) ?? null;
   const node = parseInteger(search["node"], { min: 0, max: 2_147_483_647 });
@@ -131,7 +135,7 @@ export function EventsPage() {
       </Panel>
       {selected !== null && (
         <EventDrawer
-          event={findEvent(selected)}
+          event={findEvent(selected) ?? events.find((event) => eventKey(event) === selected)}
           onClose={() => change({ event: undefined, ...(isPointInTime(search["at"]) ? {} : { at: undefined }) })}
         />
       )}
