@@ -58,7 +58,7 @@ export function HistoryCharts<Name extends string>({
           marks={marks}
           shownMs={pointInTime?.ts ?? null}
           endMs={nowMs}
-          isStored
+          storedStepMs={history.data?.step_ms ?? 0}
           onMark={(mark) => change({ at: String(mark.at) }, { push: true })}
         />
       ))}

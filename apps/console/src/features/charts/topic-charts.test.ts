@@ -50,3 +50,15 @@ test.each([
   await page.run(() => pointInTimeStore.setState({ pointInTime }));
   expect(result()).toBe(span);
 });
+
+test.each([
+  [50 * 60 - 20, ["in 110", "11:10:00 to 11:11:00"]],
+  [30, ["in 120", "11:59:00 to 12:00:00"]],
+  [0, ["in \u2013", "No sample of this time is stored"]],
+])("the legend of a view of %i seconds ago has only the sample of that minute", async (seconds, lines) => {
+  const page = await show(h(TopicCharts, { topic: "orders" }), { http });
+  await page.run(() =>
+    pointInTimeStore.setState({ pointInTime: { at: "1", offset: 1, ts: ago(seconds), error: null } }),
+  );
+  expect(page.text("chart-topic-records")).toContain(lines.join(" "));
+});

@@ -1,7 +1,7 @@
 import { Table2, TrendingUp } from "lucide-react";
 import type { ReactNode } from "react";
 import { memo, useRef, useState } from "react";
-import { formatDuration, formatTime } from "../../format/time.ts";
+import { formatDuration, formatSecond, formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { Button } from "../button.tsx";
 import { useWidth } from "../use-width.ts";
@@ -56,18 +56,18 @@ interface TimeChartProps<Name extends string> {
   onMark?: (mark: ChartMark) => void;
   /** The time of a historical view. */
   shownMs?: number | null;
-  /** The last sample is not current, so the legend has no values, unless `shownMs` selects a sample. */
-  isStored?: boolean;
+  /** The period of a stored sample. None is current, so the legend has values only for the one that has `shownMs`. */
+  storedStepMs?: number;
   /** The time at the right edge; defaults to that of the last sample. */
   endMs?: number;
 }
 
 /** A line chart without animation, with a table view and a summary for screen readers. */
 export const TimeChart = memo(function TimeChart<Name extends string>(props: TimeChartProps<Name>) {
-  const { chart, samples, shownMs = null } = props;
+  const { chart, samples, shownMs = null, storedStepMs = Infinity } = props;
   const [asTable, setAsTable] = useState(false);
-  const current = samples.findLast(({ ts }) => ts <= (shownMs ?? Infinity));
-  const hasValues = props.isStored !== true || shownMs !== null;
+  const current = samples.findLast(({ ts }) => shownMs === null || (ts <= shownMs && shownMs < ts + storedStepMs));
+  const hasValues = storedStepMs === Infinity || shownMs !== null;
   // Some charts start when their page opens, so the samples may cover less than the axis.
   const measured = samples.filter((sample) => chart.series.some(({ name }) => typeof sample[name] === "number"));
   const sampledMs = (measured.at(-1)?.ts ?? 0) - (measured[0]?.ts ?? 0);
@@ -109,6 +109,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
             </li>
           ))}
         </ul>
+        {shownMs !== null && <LegendPeriod fromMs={current?.ts} stepMs={storedStepMs} />}
         <Button
           tone="ghost"
           size="small"
@@ -129,6 +130,18 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
     </section>
   );
 }) as <Name extends string>(props: TimeChartProps<Name>) => ReactNode;
+
+/** A stored sample is an average or a maximum, so it can differ from the page's figures of one instant in it. */
+function LegendPeriod({ fromMs, stepMs }: { fromMs: number | undefined; stepMs: number }) {
+  const zone = usePreference("zone");
+  return (
+    <p className="text-xs text-ink-3 num" data-testid="chart-period">
+      {fromMs === undefined
+        ? "No sample of this time is stored"
+        : `${formatSecond(fromMs, zone)} to ${formatSecond(fromMs + stepMs, zone)}`}
+    </p>
+  );
+}
 
 const PLOT_PX = { left: 62, right: 22, baseline: 146 } as const;
 
