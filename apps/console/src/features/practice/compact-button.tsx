@@ -66,7 +66,7 @@ export function CompactButton({ topic, onResult }: { topic: TopicFields; onResul
   );
 }
 
-/** Leads to the Config tab's own dialog, without leaving this view, which would stop the practice clients. */
+/** Leads to the Config tab's own dialog, without leaving this view. */
 function EnableDialog({ topic, onClose }: { topic: TopicFields; onClose: () => void }) {
   const [isEditing, setEditing] = useState(false);
   const config = useQuery({ queryKey: ["topic", topic.name, "config"], queryFn: () => http.topicConfig(topic.name) });

@@ -4,12 +4,14 @@ import { useStore } from "zustand";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { ActionButton, Button } from "../../ui/button.tsx";
 import { type Consumer, CONSUMERS_MAX, type PracticeConsumers } from "./practice-consumers.ts";
+import { useBusyReason } from "./use-practice.ts";
 
 const PARTITIONS_NAMED = 4;
 
 /** Adds, slows and removes the members of the practice group, and shows the partitions of each. */
 export function ConsumerControls({ topic, consumers: group }: { topic: string; consumers: PracticeConsumers }) {
   const { consumers, error } = useStore(group.store);
+  const busyReason = useBusyReason(topic);
   const addId = useId();
   const remove = (number: number) => {
     group.remove(number);
@@ -22,14 +24,16 @@ export function ConsumerControls({ topic, consumers: group }: { topic: string; c
         id={addId}
         icon={<Plus aria-hidden size={13} />}
         requires={[onTopic("READ", topic), onGroup("READ", group.group), onGroup("DELETE", group.group)]}
-        disabledReason={consumers.length >= CONSUMERS_MAX ? `The practice group has ${CONSUMERS_MAX} already.` : null}
+        disabledReason={
+          consumers.length >= CONSUMERS_MAX ? `The practice group has ${CONSUMERS_MAX} already.` : busyReason
+        }
         onClick={() => group.add()}
         data-testid="practice-add-consumer"
       >
         Add consumer
       </ActionButton>
       {consumers.length === 0 && error === null && (
-        <span className="text-ink-2 max-sm:hidden">Consumers join a practice group, which ends when you leave.</span>
+        <span className="text-ink-2 max-sm:hidden">Consumers join a practice group, which ends with this tab.</span>
       )}
       {consumers.map((consumer) => (
         <div

@@ -2,6 +2,7 @@
 import { ProblemError } from "@vitrine/live-client";
 import { partitionOfKey } from "@vitrine/protocol/murmur2";
 import { createStore } from "zustand/vanilla";
+import { serverNow } from "../../live/clock.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { traceRecord, type TraceStage } from "../../rest/trace-record.ts";
@@ -25,7 +26,13 @@ export type Outcome =
   /** With acks=0 there is no acknowledgement, and no offset. */
   | { readonly kind: "sent" }
   | { readonly kind: "acknowledged"; readonly partition: number; readonly offset: number; readonly tookMs: number }
-  | { readonly kind: "failed"; readonly text: string; readonly isRetriable: boolean };
+  /** failed: the record was not stored. unknown: it may have been, as after a timeout. */
+  | (Failure & { readonly kind: "failed" | "unknown"; readonly isRetriable: boolean });
+
+export interface Failure {
+  readonly text: string;
+  readonly atMs: number;
+}
 
 export interface Write {
   readonly number: number;
@@ -47,8 +54,8 @@ export interface ProducerState {
   /** The latest single write. */
   readonly write: Write | null;
   readonly isFlowing: boolean;
-  /** The outcomes of the latest flow. */
-  readonly flow: (Readonly<Record<Outcome["kind"], number>> & { readonly error: string | null }) | null;
+  /** The outcomes of the latest flow. Its error is that of its newest write, or else the one that ended it. */
+  readonly flow: (Readonly<Record<Outcome["kind"], number>> & { readonly error: Failure | null }) | null;
 }
 
 export class PracticeProducer {
@@ -61,6 +68,7 @@ export class PracticeProducer {
   }));
   readonly #topic: string;
   #written = 0;
+  #newestEnded = 0;
   #typedKey: { readonly key: string; readonly partition: number } | undefined;
   #flowTimer: ReturnType<typeof setInterval> | undefined;
   #tracing: AbortController | undefined;
@@ -92,19 +100,15 @@ export class PracticeProducer {
     if (this.store.getState().isFlowing) return;
     // Writes of an earlier flow may still be waiting, and will be counted when they end.
     const waiting = this.store.getState().flow?.waiting ?? 0;
-    const flow = { waiting, sent: 0, acknowledged: 0, failed: 0, error: null };
+    const flow = { waiting, sent: 0, acknowledged: 0, failed: 0, unknown: 0, error: null };
     this.store.setState({ isFlowing: true, write: null, flow });
     this.#flowTimer = setInterval(() => void this.#writeInFlow(), 1_000 / FLOW_PER_SECOND);
   }
 
-  stopFlow(): void {
+  /** Any other error is dropped, because no later write would show that it has ended. */
+  stopFlow(error: Failure | null = null): void {
     clearInterval(this.#flowTimer);
-    this.store.setState({ isFlowing: false });
-  }
-
-  stop(): void {
-    this.stopFlow();
-    this.#tracing?.abort();
+    this.store.setState(({ flow }) => ({ isFlowing: false, flow: flow && { ...flow, error } }));
   }
 
   async #writeInFlow(): Promise<void> {
@@ -112,14 +116,18 @@ export class PracticeProducer {
     // Like any producer with a full buffer, the flow pauses while the cluster does not acknowledge.
     if (before === null || before.waiting >= WAITING_MAX) return;
     this.store.setState({ flow: { ...before, waiting: before.waiting + 1 } });
-    const outcome = await this.#send(this.#nextWrite("random"));
-    const { flow } = this.store.getState();
+    const write = this.#nextWrite("random");
+    const outcome = await this.#send(write);
+    const { flow, isFlowing } = this.store.getState();
     if (flow === null) return;
-    const error = outcome.kind === "failed" ? outcome.text : null;
+    // A write from the time of an outage can time out after later ones have succeeded.
+    const isCurrent = isFlowing && write.number > this.#newestEnded;
+    this.#newestEnded = Math.max(this.#newestEnded, write.number);
+    const error = !isCurrent ? flow.error : "text" in outcome ? outcome : null;
     this.store.setState({
       flow: { ...flow, waiting: flow.waiting - 1, [outcome.kind]: flow[outcome.kind] + 1, error },
     });
-    if (outcome.kind === "failed" && !outcome.isRetriable) this.stopFlow();
+    if (isFlowing && outcome.kind === "failed" && !outcome.isRetriable) this.stopFlow(outcome);
   }
 
   #nextWrite(order: "in-turn" | "random"): Write {
@@ -142,8 +150,9 @@ export class PracticeProducer {
       if (!SAMPLE_KEYS.includes(key)) this.#typedKey = { key, partition };
       return { kind: "acknowledged", partition, offset, tookMs: performance.now() - startMs };
     } catch (error) {
-      const isRetriable = error instanceof ProblemError && error.problem.retriable;
-      return { kind: "failed", text: explain(error).text, isRetriable };
+      const problem = error instanceof ProblemError ? error.problem : null;
+      const kind = problem?.side_effects === "none" ? "failed" : "unknown";
+      return { kind, text: explain(error).text, atMs: serverNow(), isRetriable: problem?.retriable === true };
     }
   }
 

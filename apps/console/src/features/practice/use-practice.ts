@@ -2,8 +2,10 @@ import { useEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import type { PracticeNames } from "../log/reader-rows.tsx";
-import { PracticeConsumers } from "./practice-consumers.ts";
-import { type Outcome, PracticeProducer } from "./practice-producer.ts";
+import type { PracticeConsumers } from "./practice-consumers.ts";
+import type { Outcome, PracticeProducer } from "./practice-producer.ts";
+import { PracticeSession } from "./practice-session.ts";
+import { runningPractice } from "./running-practice.ts";
 
 export interface Practice {
   readonly producer: PracticeProducer;
@@ -13,18 +15,15 @@ export interface Practice {
   readonly written: Extract<Outcome, { kind: "acknowledged" }> | null;
 }
 
-/** The practice clients of a topic. They start on request, and stop when their controls leave the page. */
+/** The practice clients of a topic. They start on request, and run until they are stopped or the tab closes. */
 export function usePractice(topic: string): Practice {
-  const [producer] = useState(() => new PracticeProducer(topic));
-  const [consumers] = useState(() => new PracticeConsumers(topic));
-  const isHistorical = usePointInTime() !== null;
-  useEffect(
-    () => () => {
-      producer.stop();
-      consumers.stop();
-    },
-    [producer, consumers, isHistorical],
-  );
+  const [session] = useState(() => PracticeSession.of(topic));
+  const { producer, consumers } = session;
+  const isLive = usePointInTime() === null;
+  useEffect(() => {
+    session.setShown(isLive);
+    return () => session.setShown(false);
+  }, [session, isLive]);
   const members = useStore(consumers.store, (state) => state.consumers);
   const names = useMemo(
     () => ({
@@ -37,4 +36,10 @@ export function usePractice(topic: string): Practice {
     write?.outcome.kind === "acknowledged" ? write.outcome : null,
   );
   return { producer, consumers, names, written };
+}
+
+/** Why no flow or consumer can start on this topic; null if one can. */
+export function useBusyReason(topic: string): string | null {
+  const other = useStore(runningPractice, (running) => running?.topic ?? topic);
+  return other === topic ? null : `Practice clients are running on ${other}. Stop them first.`;
 }

@@ -10,6 +10,7 @@ import { Choice } from "../../ui/choice.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { usePartitionSums } from "../topic/use-partition-sums.ts";
 import { type Acks, FLOW_PER_SECOND, type PracticeProducer, SAMPLE_KEYS } from "./practice-producer.ts";
+import { useBusyReason } from "./use-practice.ts";
 
 const ACKS: readonly (readonly [Acks, string])[] = [
   ["0", "0"],
@@ -26,6 +27,7 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
   const acks = useStore(producer.store, (state) => state.acks);
   const isFlowing = useStore(producer.store, (state) => state.isFlowing);
   const isWaiting = useStore(producer.store, (state) => state.write?.outcome.kind === "waiting");
+  const busyReason = useBusyReason(topic.name);
   const isAttached = useIsAttached();
   const [unconfirmed, setUnconfirmed] = useState<{ readonly action: () => void } | null>(null);
   const run = (action: () => void) => {
@@ -82,7 +84,8 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
         <ActionButton
           {...guards}
           icon={isFlowing ? <Square aria-hidden size={11} /> : <Play aria-hidden size={12} />}
-          title={`${FLOW_PER_SECOND} records per second, until you stop it or leave this view`}
+          title={`${FLOW_PER_SECOND} records per second, until you stop it or close this tab`}
+          disabledReason={guards.disabledReason ?? busyReason}
           onClick={() => (isFlowing ? producer.stopFlow() : start(() => producer.startFlow()))}
           data-testid="practice-flow"
         >

@@ -1,10 +1,12 @@
 import { ArrowRight, Check, LoaderCircle } from "lucide-react";
 import { useStore } from "zustand";
 import { formatInteger } from "../../format/numbers.ts";
+import { formatSecond } from "../../format/time.ts";
+import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { inMilliseconds } from "../partition/trace-progress.tsx";
 import { inOrder } from "../partition/trace-stages.ts";
-import type { Acks, PracticeProducer, ProducerState, Write } from "./practice-producer.ts";
+import type { Acks, Failure, PracticeProducer, ProducerState, Write } from "./practice-producer.ts";
 
 const MEANINGS: Readonly<Record<Acks, string>> = {
   "0": "With acks=0, the producer does not wait, and never learns whether a record arrived.",
@@ -26,21 +28,30 @@ export function WriteReceipt({ producer }: { producer: PracticeProducer }) {
       {(flow !== null || write === null) && (
         <p>
           {flow !== null && <FlowCounts flow={flow} />}
-          {flow?.error ? <span className="text-bad">{flow.error}</span> : MEANINGS[acks]}
+          {flow?.error ? <FailureText failure={flow.error} /> : MEANINGS[acks]}
         </p>
       )}
     </div>
   );
 }
 
+function FailureText({ failure: { text, atMs } }: { failure: Failure }) {
+  return (
+    <span className="text-bad" data-testid="practice-error">
+      At {formatSecond(atMs, usePreference("zone"))}: {text}
+    </span>
+  );
+}
+
 function FlowCounts({ flow }: { flow: NonNullable<ProducerState["flow"]> }) {
-  const { acknowledged, sent, failed, waiting } = flow;
+  const { acknowledged, sent, failed, unknown, waiting } = flow;
   const counts = [
     ...(acknowledged > 0 || sent === 0 ? [`${formatInteger(acknowledged)} acknowledged`] : []),
     ...(sent > 0 ? [`${formatInteger(sent)} sent without acknowledgement`] : []),
     // One is usually on its way, which is not worth a mention.
     ...(waiting > 1 ? [`${waiting} waiting`] : []),
     ...(failed > 0 ? [`${formatInteger(failed)} failed`] : []),
+    ...(unknown > 0 ? [`${formatInteger(unknown)} unknown (they may have been stored)`] : []),
   ];
   return (
     <span
@@ -74,9 +85,11 @@ function Journey({ write }: { write: Write }) {
         </p>
       );
     case "failed":
+    case "unknown":
       return (
-        <p className="text-bad">
-          {name} was not acknowledged. {outcome.text}
+        <p>
+          {name} was not acknowledged, {outcome.kind === "failed" ? "and not stored" : "but may have been stored"}.{" "}
+          <FailureText failure={outcome} />
         </p>
       );
     case "acknowledged":
@@ -115,7 +128,10 @@ interface Step {
   readonly isAcknowledgement: boolean;
 }
 
-/** When each replica stored the record, and when it was acknowledged, as its leader measured them. */
+/**
+ * When each replica got the record, and when it was acknowledged, as its leader measured them. The leader's step is its
+ * append. It syncs its disk while the followers copy, so that can end after theirs, at 9 ms against 5 ms for example.
+ */
 function stepsOf({ trace, acks }: Write, outcome: { partition: number; offset: number; tookMs: number }): Step[] {
   const acknowledgement = { text: `acknowledged (acks=${acks})`, isAcknowledgement: true };
   const stages = trace?.partition === outcome.partition && trace.offset === outcome.offset ? trace.stages : [];
@@ -123,8 +139,8 @@ function stepsOf({ trace, acks }: Write, outcome: { partition: number; offset: n
   const followers = new Set(stages.filter(({ stage }) => stage === "sent").map(({ broker }) => broker));
   return inOrder(stages).flatMap(({ stage, broker, ms }) => {
     if (stage === "answered") return { ...acknowledgement, ms };
-    if (stage !== "stored") return [];
-    const text = followers.has(broker) ? `copied by broker ${broker}` : "stored by the leader";
-    return { text, ms, isAcknowledgement: false };
+    if (stage === "appended") return { text: "written by the leader", ms, isAcknowledgement: false };
+    if (stage !== "stored" || !followers.has(broker)) return [];
+    return { text: `copied by broker ${broker}`, ms, isAcknowledgement: false };
   });
 }
