@@ -134,6 +134,7 @@ export function liveMap(books: Books): Claim[] {
   return [
     ...heading(books),
     ...(last ? [says`${timeIn(last)} ${failover(last)}. No loss was detected`] : []),
+    ...(books.discard ? [maybe(says`Writes with acks=0 or acks=1 were lost.`)] : []),
     books.downBroker === null
       ? says`All ${3 * placements.length} replicas are in sync`
       : says`${underReplicated(placements)} of ${3 * placements.length} replicas are offline`,

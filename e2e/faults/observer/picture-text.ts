@@ -1,6 +1,6 @@
 /** What a picture must say in words and figures, from its title to its last sentence. */
 import type { Books, GroupBook, TopicBook } from "./books.ts";
-import { type Claim, count, type Part, says } from "./claims.ts";
+import { type Claim, count, duration, type Part, says } from "./claims.ts";
 import { isRecent, recentRecords, stateOf } from "./figures.ts";
 import { type DrawnPicture, type DrawnRow, spanOf } from "./picture-reading.ts";
 import { isInSync, offsetsText, type Replica } from "./replica-rows.ts";
@@ -86,12 +86,15 @@ function isLost({ books: { discard }, topic, partition }: Partition, { broker }:
   return isHere && discard.offset === spanOf(row).from;
 }
 
+/** A truncation is shown for two minutes (PV11). */
+const DISCARD_AGE = duration(0, 120_000);
+
 function discardedText(subject: Partition, replica: Replica, row: DrawnRow): Claim {
   const { from, to } = spanOf(row);
   const label = isLost(subject, replica, row)
     ? says`Lost ${count(to - from, "record")}`
     : says`Discarded ${/(?:its copy of )?/}${to - from} ${/unacknowledged writes?|records?/}`;
-  return says`${label} ${offsetsText(from, to)}`;
+  return says`${label} ${DISCARD_AGE} ago ${offsetsText(from, to)}`;
 }
 
 /** A producer is named for some seconds after its last write, and only beside a broker that accepts writes. */
@@ -141,13 +144,14 @@ function discardStory(subject: Partition): Claim[] {
   if (loss !== undefined) {
     const { from, to } = spanOf(loss.row);
     return [
-      says`Broker ${loss.replica.broker} discarded ${count(to - from, "record")} that the new leader did not have. A
+      says`${DISCARD_AGE} ago, broker ${loss.replica.broker} discarded ${count(to - from, "record")} that the new leader did not have. A
         producer with acks=0 or acks=1 does not notice, so its writes are lost.`,
     ];
   }
   if (truncated.length === 0) return [];
   const brokers = new RegExp(truncated.map(({ replica }) => replica.broker).join("|"));
   return [
-    says`Broker ${brokers} discarded 1 record that the new leader did not have.${/(?: That is no loss[^\d.]+\.)?/}`,
+    says`${DISCARD_AGE} ago, broker ${brokers} discarded 1 record that the new leader did not
+      have.${/(?: That is no loss[^\d.]+\.)?/}`,
   ];
 }

@@ -94,7 +94,7 @@ test("without a quorum the map says so and counts no dead leaders, and each kill
   await cluster.control("/brokers/2/kill");
   await expect(page.getByTestId("map-broker-3-leads")).toHaveText("1");
   await cluster.control("/brokers/3/kill");
-  await expect(page.getByTestId("live-map-no-quorum")).toBeVisible();
+  await expect(page.getByTestId("outage-banner")).toBeVisible();
   await expect(page.getByTestId("map-broker-3-leads")).toHaveText("0");
 
   for (const [broker, state] of [

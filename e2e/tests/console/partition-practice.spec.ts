@@ -74,12 +74,18 @@ test("writes with acks=1 to an isolated leader are seen to diverge and to be dis
 
   await row.getByTestId("log-restore").press("Enter");
   await confirm(ui);
-  await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(`Lost ${lost} records`);
+  await expect(page.getByTestId(`log-0-discarded-${leader}`)).toContainText(
+    new RegExp(`Lost ${lost} records \\d+ s ago`),
+  );
   await expect(row).toHaveAttribute("data-role", "in-sync");
   await expect(row).toHaveAttribute("data-log-end", String(surviving));
+  await ui.open("?view=map");
+  await expect(page.getByTestId("live-map-discarded")).toHaveText("Writes with acks=0 or acks=1 were lost.");
 });
 
-test("practice consumers share the partitions, a slow one lags, and their group ends with the page", async ({ ui }) => {
+test("practice consumers share the partitions, a slow one lags, and their group lasts as long as the tab", async ({
+  ui,
+}) => {
   const { page, cluster } = ui;
   await openNewTopic(ui, "jobs", 2);
   const groups = async () => (await cluster.json<{ data: unknown[] }>("/groups")).data;
@@ -100,6 +106,11 @@ test("practice consumers share the partitions, a slow one lags, and their group 
   await expect(page.getByTestId("practice-add-consumer")).toBeFocused();
   await expect(slowCursor).toHaveText(/Consumer 1.*caught up/);
 
+  await slowCursor.getByRole("link").first().click();
+  await expect(page.getByTestId("page-title")).toContainText("console-practice-");
+  await expect(page.getByTestId("practice-banner")).toContainText("This tab runs 1 consumer on jobs.");
+  await page.getByTestId("practice-banner").getByRole("link").click();
+  await expect(first).toContainText("partitions 0, 1");
   expect(await groups()).toHaveLength(1);
   await page.close();
   await expect.poll(groups).toEqual([]);

@@ -6,6 +6,7 @@ import { pageAccess } from "../access/page-access.ts";
 import { NotPermitted } from "../access/permitted.tsx";
 import { useDenial } from "../access/use-access.ts";
 import { NoHistory } from "../features/history/no-history.tsx";
+import { PracticeBanner } from "../features/practice/practice-banner.tsx";
 import { useClusterInfo, useLiveView } from "../live/selectors.ts";
 import { usePreference } from "../prefs/preferences.ts";
 import { ModalContent } from "../ui/modal-content.tsx";
@@ -14,6 +15,7 @@ import { useClusterId } from "./cluster-id.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
 import { navPages } from "./nav-pages.ts";
 import { Nav, PageTabs } from "./nav.tsx";
+import { OutageBanner } from "./outage-banner.tsx";
 import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
 import { useUrlPointInTime } from "./use-url-point-in-time.ts";
@@ -74,20 +76,24 @@ export function Shell() {
         <aside className="sticky top-12 hidden h-[calc(100dvh-3rem)] w-50 shrink-0 border-r border-line bg-surface lg:block">
           <Nav />
         </aside>
-        <main id="main" ref={mainRef} tabIndex={-1} className="min-w-0 flex-1 outline-none">
-          <ConnectionBanner />
-          {isHistorical && (
-            <Suspense fallback={null}>
-              <HistoryBanner />
-            </Suspense>
-          )}
-          <div className="mx-auto w-full max-w-[1680px] px-3 py-4 sm:px-5">
-            <PageTabs />
-            <Suspense fallback={null}>
-              {isHistorical && liveOnlyName !== undefined ? <NoHistory what={liveOnlyName} /> : <PermittedPage />}
-            </Suspense>
-          </div>
-        </main>
+        <div className="min-w-0 flex-1">
+          <OutageBanner />
+          <PracticeBanner />
+          <main id="main" ref={mainRef} tabIndex={-1} className="outline-none">
+            <ConnectionBanner />
+            {isHistorical && (
+              <Suspense fallback={null}>
+                <HistoryBanner />
+              </Suspense>
+            )}
+            <div className="mx-auto w-full max-w-[1680px] px-3 py-4 sm:px-5">
+              <PageTabs />
+              <Suspense fallback={null}>
+                {isHistorical && liveOnlyName !== undefined ? <NoHistory what={liveOnlyName} /> : <PermittedPage />}
+              </Suspense>
+            </div>
+          </main>
+        </div>
       </div>
       <Radix.Root open={menuOpen} onOpenChange={setMenuOpen}>
         <Radix.Portal>

@@ -2,6 +2,7 @@ import type { HealthLevel } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { useDataState } from "../live/data-state.ts";
+import { useQuorumReason } from "../live/outage.ts";
 import { classNames } from "./class-names.ts";
 
 const styles: Record<HealthLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
@@ -33,8 +34,10 @@ export function HealthFrame(props: HealthFrameProps) {
   const { label, title, detail, figures, testId, className, children } = props;
   // Without updates, the text is the last that was known. A green check beside it would claim that it still holds.
   const isStale = useDataState() === "stale";
-  const level = isStale ? "unknown" : props.level;
-  const severityLabel = isStale ? undefined : props.severityLabel;
+  // Likewise without a quorum, because leaders and ISRs then stay as they were, whatever fails.
+  const isUnconfirmed = useQuorumReason() !== null && props.level === "ok";
+  const level = isStale || isUnconfirmed ? "unknown" : props.level;
+  const severityLabel = isStale || isUnconfirmed ? undefined : props.severityLabel;
   const { icon: Icon, text: colour, edge, word } = styles[level];
   // Without figures, a wide headline has room for its sentence beside the title.
   const isOneLine = !figures;

@@ -9,6 +9,7 @@ import { formatByteRate, formatBytes, formatInteger, formatRate, unknown } from 
 import { formatDuration } from "../../format/time.ts";
 import { useDataState } from "../../live/data-state.ts";
 import { byteRateOf } from "../../live/known.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import type { NodeSeries } from "../../live/sampler.ts";
 import { useClusterInfo, useProblemList, useRow, useServerSecond } from "../../live/selectors.ts";
@@ -97,7 +98,10 @@ function AbsentNode({ nodeKey }: { nodeKey: string }) {
 }
 
 function Headline({ node, name }: NodeProps) {
-  const trouble = useNodeTroubles().get(node.id);
+  const hasQuorum = useQuorumReason() === null;
+  const trouble =
+    useNodeTroubles().get(node.id) ??
+    (hasQuorum ? undefined : { level: "critical" as const, title: `${nodeName(node)} has no controller quorum` });
   const { leaders, replicas } = useOwnLoad(node);
   const dataState = useDataState();
   const problems = problemsByName(useProblemList(), processKind(node)).get(String(node.id)) ?? [];

@@ -4,6 +4,7 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
+import { useOutage } from "../../live/outage.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
 import { CreateButton } from "../../ui/button.tsx";
@@ -30,6 +31,7 @@ function ManagedConnectors() {
   const [search, change] = useViewState();
   const connectors = useConnectors();
   const rows = connectors.data;
+  const hasOutage = useOutage() !== null;
   const isReadOnly = useReadOnlyReason() !== null;
   const [edited, setEdited] = useState<ConnectorRow | "new" | null>(null);
   const open = rows?.get(search["connector"] ?? "");
@@ -55,7 +57,7 @@ function ManagedConnectors() {
         {rows === undefined || rows.size === 0 ? (
           <EmptyState
             icon={Plug}
-            title={isReadOnly ? "Kafka Connect is disabled" : titleOf(connectors)}
+            title={isReadOnly ? "Kafka Connect is disabled" : titleOf(connectors, hasOutage)}
             testId="no-connectors"
             {...(connectors.isSuccess ? { command: example() } : {})}
           >
@@ -94,9 +96,10 @@ function ManagedConnectors() {
   );
 }
 
-function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean }): string {
+function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean }, hasOutage: boolean): string {
   if (isError) return "Kafka Connect is not responding";
-  return isPending ? "Kafka Connect is starting" : "No connectors yet";
+  if (!isPending) return "No connectors yet";
+  return hasOutage ? "Kafka Connect has not responded during this outage" : "Kafka Connect is starting";
 }
 
 function example(): string {

@@ -3,7 +3,7 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
-import { useClusterInfo } from "../../live/selectors.ts";
+import { useClusterInfo, useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { describeFailover } from "./failover-text.ts";
 
@@ -29,6 +29,7 @@ export function FailoverSummary({ showsInternal }: { showsInternal: boolean }) {
           ) : (
             <span className="text-ink-3">No loss was detected among writes with acks=all.</span>
           )}
+          <DiscardedWrites sinceMs={failover.since} />
         </>
       ) : (
         isAdministrator &&
@@ -39,5 +40,24 @@ export function FailoverSummary({ showsInternal }: { showsInternal: boolean }) {
         )
       )}
     </p>
+  );
+}
+
+/** A former leader discards its unreplicated writes only when it returns, which can be long after the failover. */
+function DiscardedWrites({ sinceMs }: { sinceMs: number }) {
+  const losses = useEvents().flatMap(({ ts, e }) =>
+    e.type === "discard" && e.acknowledged > 0 && ts >= sinceMs ? e : [],
+  );
+  if (losses.length === 0) return null;
+  return (
+    <Link
+      from="/c/$id"
+      to="/c/$id/events"
+      search={{ type: "discard" }}
+      className="text-bad underline"
+      data-testid="live-map-discarded"
+    >
+      Writes with acks=0 or acks=1 {losses.some(({ exact }) => exact) ? "were" : "may have been"} lost.
+    </Link>
   );
 }

@@ -3,6 +3,7 @@ import { ArrowUpToLine } from "lucide-react";
 import { useMemo, useRef, useState } from "react";
 import { WriteRateHeader } from "../../clusters/write-unit.tsx";
 import { plural } from "../../format/numbers.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
@@ -19,7 +20,6 @@ import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { partitionTableColumns, type PartitionRow } from "../topic/partitions/partition-columns.tsx";
 import { FailoverSummary } from "./failover-summary.tsx";
-import { QuorumNotice } from "./quorum-notice.tsx";
 import { MapCanvas } from "./map-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
 import { mapColumns, ROW_HEIGHT_PX } from "./map-columns.ts";
@@ -73,7 +73,7 @@ export default function LiveMap() {
     .join(" ");
   return (
     <>
-      <div className="grid items-center gap-x-6 gap-y-1 xl:grid-cols-[1fr_auto]">
+      <div className="grid grid-cols-1 items-center gap-x-6 gap-y-1 xl:grid-cols-[1fr_auto]">
         <Headline keys={keys} offline={offline} />
         <div className="xl:order-last xl:col-span-full">
           <FailoverSummary showsInternal={internal} />
@@ -86,7 +86,6 @@ export default function LiveMap() {
           </FilterBar>
         </div>
       </div>
-      <QuorumNotice />
       <Panel flush testId="live-map" className="overflow-hidden">
         <div ref={boxRef} className="overflow-x-auto">
           <div
@@ -175,11 +174,15 @@ const tableColumns: readonly Column<PartitionRow>[] = [
 /** Answers whether any replica on the map is falling behind. */
 function Headline({ keys, offline }: { keys: readonly string[]; offline: ReadonlySet<number> }) {
   const counts = useReplicaCounts(keys, offline);
+  const hasQuorum = useQuorumReason() === null;
   if (counts.total === 0) return <div className="h-7" />;
-  const { tone, text } = describeReplicas(counts);
+  const { tone, text } = describeReplicas(counts, hasQuorum);
   const Icon = toneIcons[tone];
   return (
-    <h2 className="flex gap-2 text-xl leading-7 font-semibold tracking-tight num" data-testid="live-map-headline">
+    <h2
+      className="flex gap-2 text-xl leading-7 font-semibold tracking-tight tabular-nums"
+      data-testid="live-map-headline"
+    >
       <Icon aria-hidden size={20} className={`mt-1 shrink-0 ${toneText[tone]}`} />
       {text}
     </h2>

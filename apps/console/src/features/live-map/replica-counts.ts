@@ -27,7 +27,10 @@ export function countReplicas(rows: Iterable<Row>, offlineNodes: ReadonlySet<num
 }
 
 /** The map's headline, such as "35 of 105 replicas are offline". */
-export function describeReplicas({ total, offline, outOfSync, leaderless }: ReplicaCounts): {
+export function describeReplicas(
+  { total, offline, outOfSync, leaderless }: ReplicaCounts,
+  hasQuorum = true,
+): {
   readonly tone: Tone;
   readonly text: string;
 } {
@@ -37,6 +40,8 @@ export function describeReplicas({ total, offline, outOfSync, leaderless }: Repl
   if (leaderless > 0) parts.push(`${plural(leaderless, "partition")} ${leaderless === 1 ? "has" : "have"} no leader`);
   if (offline > 0) parts.push(`${share(offline)} offline`);
   if (outOfSync > 0) parts.push(`${offline > 0 ? formatInteger(outOfSync) : share(outOfSync)} out of sync`);
-  if (parts.length > 0) return { tone: leaderless > 0 ? "bad" : "warn", text: parts.join(", ") };
+  // Without a quorum, an offline follower stays in the ISR and blocks its leader's writes.
+  const isFailing = leaderless > 0 || (offline > 0 && !hasQuorum);
+  if (parts.length > 0) return { tone: isFailing ? "bad" : "warn", text: parts.join(", ") };
   return { tone: "good", text: total === 1 ? "The replica is in sync" : `All ${plural(total, "replica")} are in sync` };
 }

@@ -211,13 +211,14 @@ test.each<[Partial<ReplicaLog>, Partial<ReplicaLog>, Partial<PartitionLogs>, str
   [{}, {}, { leader: -1, high_watermark: null }, "bad: No leader. Nothing can be written"],
 ])("the followers %j and %j of the partition %j are explained", (second, third, partition, expected) => {
   const logs = partitionOf([healthy(1), healthy(2, second), healthy(3, third)], partition);
-  const { headline, detail } = storyOf(logs, 2, { leader: logs.leader, unavailable: new Set() });
+  const { headline, detail } = storyOf(logs, 2, { leader: logs.leader, unavailable: new Set(), hasQuorum: true });
   expect(`${(detail ?? headline).tone}: ${headline.text}. ${detail?.text ?? null}`).toContain(expected);
 });
 
 test("PV1: a failed broker that the metadata still lists is neither in sync nor a leader", () => {
   const logs = partitionOf([healthy(1), healthy(2), healthy(3)]);
-  const headline = (...failed: number[]) => storyOf(logs, 2, { leader: 1, unavailable: new Set(failed) }).headline;
+  const headline = (...failed: number[]) =>
+    storyOf(logs, 2, { leader: 1, unavailable: new Set(failed), hasQuorum: true }).headline;
   expect(headline(2, 3)).toEqual({ tone: "warn", text: "1 of 3 replicas in sync" });
   expect(headline(1)).toEqual({ tone: "bad", text: "The leader is offline" });
 });
@@ -238,10 +239,10 @@ test("PV11: only acknowledged records are called lost, and a loss is told before
   ]);
   const told = (...ranges: ReturnType<typeof range>[]) => {
     const logs = partitionOf(ranges.map((discarded, at) => healthy(at + 1, { discarded })));
-    const { discard } = storyOf(logs, 2, { leader: 1, unavailable: new Set() });
+    const { discard } = storyOf(logs, 2, { leader: 1, unavailable: new Set(), hasQuorum: true });
     return `${discard?.tone}: ${discard?.text}`;
   };
-  expect(told(range(0, 5), range(4, 900), range(4, 70))).toMatch(/^bad: Broker 3 .* lost\.$/);
-  expect(told({ ...range(4), exact: false })).toMatch(/^bad: Broker 1 .* may have lost/);
-  expect(told(range(0, 900), range(0, 5))).toMatch(/^quiet: Broker 2 .* no loss/);
+  expect(told(range(0, 5), range(4, 900), range(4, 70))).toMatch(/^bad: 0 s ago, broker 3 .* lost\.$/);
+  expect(told({ ...range(4), exact: false })).toMatch(/^bad: 0 s ago, broker 1 .* may have lost/);
+  expect(told(range(0, 900), range(0, 5))).toMatch(/^quiet: 0 s ago, broker 2 .* no loss/);
 });

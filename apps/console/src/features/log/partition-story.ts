@@ -1,6 +1,7 @@
 /** Puts the state of a partition and of its replicas into words that need no knowledge of Kafka. */
 import { type DiscardedRange, type PartitionLogs, type ReplicaLog, replicationState } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
+import { formatDuration } from "../../format/time.ts";
 import { divergedSpan, recentlyDiscarded } from "./partition-layout.ts";
 
 export type Role = "leader" | "former-leader" | "in-sync" | "out-of-sync";
@@ -28,33 +29,39 @@ export interface Story {
 export interface LiveLeadership {
   readonly leader: number;
   readonly unavailable: ReadonlySet<number>;
+  readonly hasQuorum: boolean;
 }
 
-export function storyOf(logs: PartitionLogs, minIsr: number, { leader, unavailable }: LiveLeadership): Story {
+export function storyOf(logs: PartitionLogs, minIsr: number, live: LiveLeadership): Story {
+  const { leader, unavailable, hasQuorum } = live;
   const replicas = logs.replicas.map(({ broker }) => broker);
   const isr = logs.replicas.flatMap(({ broker, in_sync }) => (in_sync ? broker : []));
   const required = Math.min(minIsr, replicas.length);
   const state = replicationState({ leader, replicas, isr, minIsr: required }, unavailable);
+  const isBlocked = !hasQuorum && state.inSync.length < isr.length;
   const headline: Sentence = state.isOffline
     ? { tone: "bad", text: leader < 0 ? "No leader" : "The leader is offline" }
     : {
-        tone: state.isBelowMinIsr ? "bad" : state.missing.length > 0 ? "warn" : "good",
+        tone: state.isBelowMinIsr || isBlocked ? "bad" : state.missing.length > 0 ? "warn" : "good",
         text: `${state.inSync.length} of ${plural(replicas.length, "replica")} in sync`,
       };
   const detail =
-    unavailability(logs) ??
+    unavailability(logs, hasQuorum) ??
     divergence(logs) ??
     shortOfMinIsr(isr.length, required) ??
-    silentFollower(logs) ??
+    silentFollower(logs, hasQuorum) ??
     outOfSync(logs);
   return { headline, detail, discard: discarding(logs) };
 }
 
-function unavailability({ leader, high_watermark }: PartitionLogs): Sentence | null {
+function unavailability({ leader, high_watermark }: PartitionLogs, hasQuorum: boolean): Sentence | null {
   if (leader < 0)
     return { tone: "bad", text: "Nothing can be written or read until a replica with all records returns." };
   if (high_watermark !== null) return null;
-  return { tone: "bad", text: `The leader, broker ${leader}, does not respond. Writes wait for a new leader.` };
+  const outlook = hasQuorum
+    ? "Writes wait for a new leader."
+    : "Reads and writes fail, because no other can be elected without a controller quorum.";
+  return { tone: "bad", text: `The leader, broker ${leader}, does not respond. ${outlook}` };
 }
 
 function divergence({ replicas }: PartitionLogs): Sentence | null {
@@ -77,10 +84,14 @@ function shortOfMinIsr(inSync: number, required: number): Sentence | null {
   return { tone: "bad", text: `Writes with acks=all are rejected until ${required} replicas are in sync.` };
 }
 
-/** The moments between a follower's failure and its removal from the ISR. */
-function silentFollower({ replicas }: PartitionLogs): Sentence | null {
+/** The time between a follower's failure and its removal from the ISR, which takes a quorum. */
+function silentFollower({ replicas }: PartitionLogs, hasQuorum: boolean): Sentence | null {
   const silent = replicas.filter(({ in_sync, source }) => in_sync && source === "none");
   if (silent.length === 0) return null;
+  if (!hasQuorum) {
+    const outlook = "Writes with acks=all time out, because the ISR cannot shrink without a controller quorum.";
+    return { tone: "bad", text: `No response from ${brokersOf(silent)}. ${outlook}` };
+  }
   return { tone: "warn", text: `No response from ${brokersOf(silent)}, for which writes with acks=all still wait.` };
 }
 
@@ -105,7 +116,8 @@ function discarding({ replicas }: PartitionLogs): Sentence | null {
     .toSorted((a, b) => Number(isLoss(b.range)) - Number(isLoss(a.range)) || a.range.age_ms - b.range.age_ms);
   if (latest === undefined) return null;
   const { broker, range } = latest;
-  const what = `Broker ${broker} discarded ${plural(range.to - range.from, "record")} that the new leader did not have.`;
+  const records = plural(range.to - range.from, "record");
+  const what = `${formatDuration(range.age_ms)} ago, broker ${broker} discarded ${records} that the new leader did not have.`;
   if (isLoss(range)) {
     // A producer that got no response from a crashing leader may have sent the records again.
     const consequence = range.exact ? "does not notice, so its writes are lost" : "may have lost those writes";

@@ -102,7 +102,7 @@ test("each replica has its own role, end and cells, with the ISR of the live vie
   expect(page.texts(/^log-(headline|1-replica-\d|1-discarded-\d)$/)).toEqual([
     "2 of 3 replicas in sync",
     "Broker 1 Out of sync Log end 2. frozen 5 behind",
-    "Lost 3 records offsets 2–5",
+    "Lost 3 records 0 s ago offsets 2–5",
     "Broker 2 Leader Log end 7. Producer shop acks=all",
     "Broker 3 In-sync follower Log end 5. 2 behind",
   ]);

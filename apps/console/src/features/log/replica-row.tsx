@@ -2,6 +2,7 @@ import { type DiscardedRange, nodeColumns, type PartitionLogs, type PartitionWri
 import { ArrowLeft, Check, CircleHelp, Crown, type LucideIcon, TriangleAlert } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { formatCompact, formatInteger, plural } from "../../format/numbers.ts";
+import { formatDuration } from "../../format/time.ts";
 import { useRow } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
@@ -216,7 +217,8 @@ function DiscardedRow({ range, discarded, cells, axis, hues, watermarkX, testId,
       data-loss={isLoss(range)}
       label={
         <span className={classNames("pl-3", isLoss(range) ? "font-semibold text-bad" : "text-ink-2")}>
-          {discardedText(range)}
+          {discardedText(range)}{" "}
+          <span className="font-normal whitespace-nowrap text-ink-2 num">{formatDuration(range.age_ms)} ago</span>
         </span>
       }
       note={

@@ -15,7 +15,6 @@ import { TabBar } from "../../ui/tab-bar.tsx";
 import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { NoHistory } from "../history/no-history.tsx";
-import { QuorumNotice } from "../live-map/quorum-notice.tsx";
 import { PartitionView } from "../log/partition-view.tsx";
 import { TopicLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
@@ -70,7 +69,6 @@ export function TopicPage() {
       actions={<TopicActions topic={topic} fields={fields} />}
     >
       <TopicHeadline fields={fields} isHiddenWhenNarrow={tab !== "partitions"} />
-      <QuorumNotice />
       <DamagedReplicas topic={topic} />
       <div>
         <TabBar
