@@ -113,6 +113,8 @@ export interface LabDryRun {
   readonly acts: readonly LabAction[];
   /** Topics outside the lab that are being written to and would be affected. */
   readonly under_load: readonly { readonly topic: string; readonly records_per_second: number }[];
+  /** For If-Match: the scenario then runs only with these actions and these topics under load. */
+  readonly etag: string;
 }
 
 export interface LabReply {

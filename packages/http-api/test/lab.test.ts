@@ -30,7 +30,9 @@ test("a scenario that would disturb other topics names them, and runs only on re
     hindrance: null,
     acts: [{ verb: "kill", broker: 3, severity, verdict }],
     under_load: [{ topic: "orders", records_per_second: 8 }],
+    etag: expect.stringMatching(/^".+"$/),
   });
+  expect(await status("POST", `/lab/${name}?disturb=1`, undefined, { ...WITH_TOKEN, "if-match": '"other"' })).toBe(412);
   expect(await status("POST", `/lab/${name}?disturb=1`)).toBe(401);
   expect(await status("POST", `/lab/${name}?keep=1`, undefined, WITH_TOKEN)).toBe(409);
   expect(await status("POST", "/lab/unknown", undefined, WITH_TOKEN)).toBe(404);

@@ -36,4 +36,4 @@ export type ClusterActionId =
 export type ServiceActionId = never;
 
 /** The lab, and the controls of the partition view. */
-export type PracticeActionId = never;
+export type PracticeActionId = "lab.run" | "lab.stop" | "practice.write" | "practice.flow" | "practice.compact";

@@ -20,6 +20,7 @@ import { type Lab, throwProblem, rejectRequest } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
 import { requireStartupToken } from "../access/startup-token.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { addRoute } from "./add-route.ts";
@@ -43,7 +44,7 @@ const Outlook = Type.Object(
   {},
   {
     additionalProperties: true,
-    description: "dry run result: what prevents the run, the broker actions, and other topics under load",
+    description: "dry run result: what prevents the run, the broker actions, other topics under load, and `etag`",
   },
 );
 const LINES = new ByMediaType({ "application/x-ndjson": Type.String(), "application/json": Outlook });
@@ -77,7 +78,8 @@ export async function labRoutes(routes: RouteList, context: HttpContext, options
     options: { config: { runsAsNode: true, deletesNoData: true } },
     params: LabParams,
     querystring: LabQuery,
-    response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
+    headers: IfMatchHeaders,
+    response: replies({ 200: LINES }, [401, 404, 409, 412, 422, 501]),
     async handler(request, reply) {
       const name = scenarioOf(request.params.scenario);
       const outlook = await outlookOf(request.context, requireLab(), name, topicRates?.() ?? new Map());
@@ -86,6 +88,7 @@ export async function labRoutes(routes: RouteList, context: HttpContext, options
       // Checked again, because another scenario may have started during the await.
       const { hindrance } = requireLab().preview(name, request.engine);
       if (hindrance !== null) throwProblem(cannot(name, hindrance));
+      checkIfMatch(request, outlook.etag, "the scenario's effects");
       if (outlook.under_load.length > 0 && request.query.disturb !== true) throwProblem(wouldDisturb(outlook));
       request.engine.noteAction("control-process", [
         { of: "lab", name, field: "scenario", before: null, after: "started" },
@@ -145,9 +148,7 @@ async function outlookOf(
   const { acts, hindrance } = lab.preview(scenario, context.engine);
   const control = context.processControl;
   const defaults = acts.length === 0 ? null : await topicDefaults(context.engine);
-  return {
-    scenario,
-    hindrance,
+  const effects = {
     acts: acts.flatMap(({ verb, node }) => {
       if (control === null || defaults === null) return [];
       const { severity, verdict } = preflightOf(context.engine, control, { verb, node }, defaults);
@@ -159,6 +160,9 @@ async function outlookOf(
           .map(([topic, perSecond]) => ({ topic, records_per_second: Math.round(perSecond) }))
       : [],
   };
+  // Without the rates, which change every second.
+  const etag = tagOf([effects.acts, effects.under_load.map(({ topic }) => topic).toSorted()]);
+  return { scenario, hindrance, ...effects, etag };
 }
 
 function scenarioOf(word: string): LabScenarioName {

@@ -11,6 +11,7 @@ const quiet = {
   acts: [{ verb: "freeze", broker: 2, verdict: "No partition goes offline." }],
   under_load: [],
   hindrance: null,
+  etag: '"seen"',
 };
 const begins = { lab: "begins", scenario: "split", topics: [], groups: [] };
 
@@ -22,12 +23,13 @@ function showLab(preview: object, run: unknown, setup: Setup = {}) {
 
 test("a scenario disturbs other producers only with consent, and can be stopped", async () => {
   const load = [1, 2, 3, 4, 5].map((n) => ({ topic: `t${n}`, records_per_second: 10 * n }));
-  const page = await showLab({ ...quiet, under_load: load }, new Promise(() => {}));
+  const page = await showLab({ ...quiet, under_load: load }, () => new Response(new ReadableStream()));
   expect(page.text("lab-acts")).toContain("freeze broker 2: No partition goes offline.");
   expect(page.text("lab-under-load")).toMatch(/on t1 \(10 records\/s\), .* t4 \(40 records\/s\) and 1 more topic\./);
   expect(page.disabledReason("lab-play")).toMatch(/^Other topics have active producers/);
   await page.click("lab-disturb");
   await page.click("lab-play");
+  expect(page.lastHeaders.get("if-match")).toBe('"seen"');
   await page.click("lab-stop");
   expect(page.writes.slice(1)).toEqual([[`${RUN}?disturb=1`], ["DELETE /lab"]]);
   expect(page.text("lab-stop")).toBe("Stopping");
@@ -67,7 +69,7 @@ test.each([
 ])("a run that %s is reported, and can be started again", async (_what, response, text) => {
   const page = await showLab(quiet, response);
   await page.click("lab-play");
-  expect(page.text("lab-fault")).toContain(text);
+  expect(page.text()).toContain(text);
   expect(page.disabledReason("lab-play")).toBeNull();
 });
 

@@ -4,12 +4,11 @@
  * scenario and restores the cluster.
  */
 import type { LabClient, LabLine, LabScenarioName, Problem } from "@vitrine/api";
-import { ProblemError } from "@vitrine/live-client";
+import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { sessionFetch } from "../../access/session.ts";
 import { serverNow } from "../../live/clock.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { http } from "../../rest/http.ts";
 import { textLines } from "../../rest/text-lines.ts";
 import { root } from "../../url/root.ts";
 
@@ -33,7 +32,7 @@ export interface LabRun {
   /** Null while the scenario runs. */
   readonly end: (LabLine & { lab: "ends" }) | null;
   readonly startedAtMs: number;
-  /** Why the scenario failed to start or was interrupted. */
+  /** Why the scenario was interrupted. */
   readonly error: { readonly title: string; readonly text: string } | null;
   readonly stopping: boolean;
 }
@@ -69,42 +68,39 @@ export function isRunActive(run: LabRun | null): boolean {
   return run !== null && run.end === null && run.error === null;
 }
 
-/** Resolves when the scenario has finished or failed. */
-export async function runScenario(
-  scenario: LabScenarioName,
-  { disturb, clusterId }: { readonly disturb: boolean; readonly clusterId: string },
-): Promise<void> {
-  if (isRunActive(labStore.getState().run)) return;
-  labStore.setState({
-    run: {
-      scenario,
-      topics: [],
-      groups: [],
-      steps: [],
-      samples: [],
-      end: null,
-      error: null,
-      stopping: false,
-      startedAtMs: serverNow(),
-    },
-  });
+interface RunRequest {
+  readonly scenario: LabScenarioName;
+  readonly disturb: boolean;
+  /** Of the dry run that the user saw. */
+  readonly etag: string;
+  readonly clusterId: string;
+}
+
+/** Resolves once the scenario has started. Its progress and any later failure are in `labStore`. */
+export async function startScenario({ scenario, disturb, etag, clusterId }: RunRequest): Promise<void> {
+  const url = `${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`;
+  const response = await sessionFetch(url, { method: "POST", headers: { "if-match": etag } });
+  if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
+  const nothingYet = { topics: [], groups: [], steps: [], samples: [], end: null, error: null, stopping: false };
+  labStore.setState({ run: { scenario, startedAtMs: serverNow(), ...nothingYet } });
   storeRun(clusterId);
+  void follow(response.body).then(() => storeRun(clusterId));
+}
+
+async function follow(body: NonNullable<Response["body"]>): Promise<void> {
   try {
-    const response = await sessionFetch(`${root}/v1/lab/${scenario}${disturb ? "?disturb=1" : ""}`, { method: "POST" });
-    if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
-    for await (const lines of textLines(response.body))
+    for await (const lines of textLines(body))
       for (const line of lines) change((run) => withLine(run, JSON.parse(line) as LabLine));
     change((run) => (run.end === null ? { ...run, error: connectionLost } : run));
   } catch (error) {
     change((run) => ({ ...run, error: explain(error) }));
   }
-  storeRun(clusterId);
 }
 
 /** Stops the scenario early. Its stream continues until the cluster has recovered. */
-export async function stopScenario(): Promise<void> {
-  change((run) => ({ ...run, stopping: true }));
+export async function stopScenario(http: HttpClient): Promise<void> {
   await http.text("DELETE", "/lab");
+  change((run) => ({ ...run, stopping: true }));
 }
 
 const connectionLost = {

@@ -1,15 +1,14 @@
 import type { LabDryRun, LabScenario } from "@vitrine/api";
-import { useQuery } from "@tanstack/react-query";
 import { Play, Square } from "lucide-react";
 import { useState } from "react";
-import { toast } from "sonner";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial, useMayControl } from "../../access/use-access.ts";
 import { formatInteger, plural } from "../../format/numbers.ts";
-import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { ActionNotices } from "../../ui/action-notices.tsx";
 import { Checkbox } from "../../ui/field.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
@@ -17,11 +16,11 @@ import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { useUserTopics } from "../topics/hidden-topics.ts";
-import { isRunActive, labStore, runScenario, stopScenario } from "./lab-runner.ts";
+import { isRunActive, labStore, startScenario, stopScenario } from "./lab-runner.ts";
 import { runDisabledReason } from "./run-disabled-reason.ts";
 
 /** The dry run is repeated, because brokers may recover and producers may stop. */
-const refetchMs = 4_000;
+const PREVIEW_INTERVAL_MS = 4_000;
 
 /** A scenario's description, expected results, impact and Run button. */
 export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
@@ -32,26 +31,28 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const mayControl = useMayControl();
   const denial = useDenial(ADMINISTRATOR);
   const [disturb, setDisturb] = useState(false);
-  const preview = useQuery({
-    queryKey: ["lab", name],
-    queryFn: ({ signal }) => http.json<LabDryRun>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
-    refetchInterval: isActive ? false : refetchMs,
-    enabled: !isActive && denial === null,
-    staleTime: 0,
+  const start = useAction({
+    id: "lab.run",
+    preview: {
+      key: isActive || denial !== null ? null : [name],
+      read: (signal) => http.json<LabDryRun>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
+      intervalMs: PREVIEW_INTERVAL_MS,
+    },
+    request: (_http, { etag }) => startScenario({ scenario: name, disturb, etag, clusterId }),
+    done: () => null,
+    showsErrorInline: true,
   });
-  const underLoad = preview.data?.under_load ?? [];
+  const stop = useAction({ id: "lab.stop", request: stopScenario, done: () => null });
+  const { preview } = start;
+  const underLoad = preview?.under_load ?? [];
   const reason =
     denial ??
     runDisabledReason({
       mayControl,
-      error: preview.isError ? explain(preview.error).text : null,
-      hindrance: preview.data === undefined ? "Checking the cluster." : preview.data.hindrance,
+      error: start.blockedReason,
+      hindrance: preview?.hindrance ?? null,
       needsConsent: underLoad.length > 0 && !disturb,
     });
-  const stop = () =>
-    void stopScenario().catch((error: unknown) =>
-      toast.error("Cannot stop the scenario", { description: explain(error).text }),
-    );
   return (
     <Panel title={title} aside={`about ${seconds} s`} testId="lab-scenario">
       <div className="flex flex-col gap-4">
@@ -64,7 +65,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
             ))}
           </ul>
         </div>
-        {!isActive && preview.data !== undefined && <Impact scenario={scenario} preview={preview.data} />}
+        {!isActive && preview !== undefined && <Impact scenario={scenario} preview={preview} />}
         {!isActive && underLoad.length > 0 && (
           <div className="rounded-md bg-warn-soft px-3 py-2.5" data-testid="lab-under-load">
             <p className="font-medium">
@@ -78,12 +79,15 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
             <Checkbox label="Run anyway" value={disturb} onChange={setDisturb} testId="lab-disturb" />
           </div>
         )}
+        <ActionNotices action={start} />
         <div className="flex flex-wrap items-center gap-3">
           {isActive ? (
             <Button
               icon={<Square aria-hidden size={13} />}
-              disabledReason={run?.stopping === true ? "The scenario stops once the cluster has recovered." : null}
-              onClick={stop}
+              disabledReason={
+                run?.stopping === true ? "The scenario stops once the cluster has recovered." : stop.blockedReason
+              }
+              onClick={() => stop.run()}
               data-testid="lab-stop"
             >
               {run?.stopping === true ? "Stopping" : "Stop"}
@@ -94,7 +98,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
               tone="primary"
               icon={<Play aria-hidden size={14} />}
               disabledReason={reason}
-              onClick={() => void runScenario(name, { disturb, clusterId })}
+              onClick={() => start.run()}
               data-testid="lab-play"
             >
               Run

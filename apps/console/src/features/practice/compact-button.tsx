@@ -1,5 +1,5 @@
 import type { CompactReply, TopicFields } from "@vitrine/api";
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { FoldHorizontal, LoaderCircle } from "lucide-react";
 import { useState } from "react";
 import { onTopic } from "../../access/permission.ts";
@@ -8,6 +8,7 @@ import { formatBytes, plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -16,21 +17,22 @@ import { EditConfigDialog } from "../topic/config/edit-config-dialog.tsx";
 const DEFINITION =
   "Compaction keeps the latest record of each key in each partition, and permanently removes the older ones.";
 
-export type CompactResult =
-  | { readonly kind: "done"; readonly reply: CompactReply }
-  | { readonly kind: "failed"; readonly text: string };
-
 /** Compacts every replica of a topic now. On a topic without compaction, it first offers to turn that on. */
-export function CompactButton({ topic, onResult }: { topic: TopicFields; onResult: (result: CompactResult) => void }) {
+export function CompactButton({ topic, onResult }: { topic: TopicFields; onResult: (reply: CompactReply) => void }) {
   const isAttached = useIsAttached();
   const [isConfirming, setConfirming] = useState(false);
   const path = `/topics/${encodeURIComponent(topic.name)}/compact`;
-  const { mutate, isPending } = useMutation({
-    mutationFn: () => http.json<CompactReply>("POST", path),
-    onSuccess: (reply) => onResult({ kind: "done", reply }),
-    onError: (error) => onResult({ kind: "failed", text: explain(error).text }),
-  });
   const close = () => setConfirming(false);
+  const compact = useAction({
+    id: "practice.compact",
+    request: (client) => client.json<CompactReply>("POST", path),
+    done: () => null,
+    onDone: (reply) => {
+      close();
+      onResult(reply);
+    },
+  });
+  const { isPending } = compact;
   const Icon = isPending ? LoaderCircle : FoldHorizontal;
   return (
     <>
@@ -49,10 +51,8 @@ export function CompactButton({ topic, onResult }: { topic: TopicFields; onResul
         <FormDialog
           title={`Compact ${topic.name} now?`}
           onClose={close}
-          onSubmit={() => {
-            close();
-            mutate();
-          }}
+          action={compact}
+          onSubmit={() => compact.run()}
           submit={{ tone: "danger", children: "Compact", "data-testid": "practice-compact-confirm" }}
         >
           <p className="text-sm">
@@ -102,20 +102,13 @@ function EnableDialog({ topic, onClose }: { topic: TopicFields; onClose: () => v
   );
 }
 
-export function CompactResultText({ result }: { result: CompactResult }) {
+export function CompactResultText({ reply }: { reply: CompactReply }) {
   return (
     <p data-testid="practice-compacted" className="pt-1 text-ink-2">
-      {result.kind === "failed" ? (
-        <span className="text-bad">{result.text}</span>
-      ) : (
-        <>
-          <span className="font-medium text-ink">
-            Compaction removed {plural(result.reply.records_removed, "record")} and freed{" "}
-            {formatBytes(result.reply.bytes_removed)}.
-          </span>{" "}
-          In each partition, the latest record of each key stays at its offset. {result.reply.notes.join(" ")}
-        </>
-      )}
+      <span className="font-medium text-ink">
+        Compaction removed {plural(reply.records_removed, "record")} and freed {formatBytes(reply.bytes_removed)}.
+      </span>{" "}
+      In each partition, the latest record of each key stays at its offset. {reply.notes.join(" ")}
     </p>
   );
 }

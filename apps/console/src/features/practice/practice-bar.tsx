@@ -1,10 +1,10 @@
-import type { TopicFields } from "@vitrine/api";
+import type { CompactReply, TopicFields } from "@vitrine/api";
 import { type ReactNode, useState } from "react";
 import { useStore } from "zustand";
 import { onTopic } from "../../access/permission.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { AddPartitionsDialog } from "../topic/partitions/add-partitions-dialog.tsx";
-import { CompactButton, CompactResultText, type CompactResult } from "./compact-button.tsx";
+import { CompactButton, CompactResultText } from "./compact-button.tsx";
 import { ConsumerControls, ConsumerExplanation } from "./consumer-controls.tsx";
 import type { Practice } from "./use-practice.ts";
 import { WriteControls } from "./write-controls.tsx";
@@ -12,7 +12,7 @@ import { WriteReceipt } from "./write-receipt.tsx";
 
 /** The controls above a topic's partitions, which write to it, read from it and compact it. */
 export function PracticeBar({ topic, practice, aside }: { topic: TopicFields; practice: Practice; aside: ReactNode }) {
-  const [compacted, setCompacted] = useState<CompactResult | null>(null);
+  const [compacted, setCompacted] = useState<CompactReply | null>(null);
   return (
     <section
       aria-label="Try it"
@@ -28,7 +28,7 @@ export function PracticeBar({ topic, practice, aside }: { topic: TopicFields; pr
       </div>
       <div className="sm:pl-13">
         <WriteReceipt producer={practice.producer} />
-        <div role="status">{compacted !== null && <CompactResultText result={compacted} />}</div>
+        <div role="status">{compacted !== null && <CompactResultText reply={compacted} />}</div>
       </div>
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1.5">
         <Title>Read</Title>

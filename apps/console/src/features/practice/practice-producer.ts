@@ -1,9 +1,8 @@
 /** Writes a page's practice records over HTTP, one at a time or as a steady flow, and keeps count of the outcomes. */
-import { ProblemError } from "@vitrine/live-client";
+import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { partitionOfKey } from "@vitrine/protocol/murmur2";
 import { createStore } from "zustand/vanilla";
 import { serverNow } from "../../live/clock.ts";
-import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { traceRecord, type TraceStage } from "../../rest/trace-record.ts";
 
@@ -78,7 +77,7 @@ export class PracticeProducer {
   }
 
   /** `partitionCount` is null where records cannot be traced. */
-  async writeOne(partitionCount: number | null): Promise<void> {
+  async writeOne(http: HttpClient, partitionCount: number | null): Promise<void> {
     const write = this.#nextWrite("in-turn");
     const update = (change: Partial<Write>) =>
       this.store.setState(({ write: shown }) =>
@@ -92,17 +91,17 @@ export class PracticeProducer {
       const { partition = hashed } = this.#placementOf(write.key);
       await this.#startTrace(partition, (trace) => update({ trace }), tracing.signal);
     }
-    update({ outcome: await this.#send(write) });
+    update({ outcome: await this.#send(http, write) });
     setTimeout(() => tracing.abort(), TRACE_LINGER_MS);
   }
 
-  startFlow(): void {
+  startFlow(http: HttpClient): void {
     if (this.store.getState().isFlowing) return;
     // Writes of an earlier flow may still be waiting, and will be counted when they end.
     const waiting = this.store.getState().flow?.waiting ?? 0;
     const flow = { waiting, sent: 0, acknowledged: 0, failed: 0, unknown: 0, error: null };
     this.store.setState({ isFlowing: true, write: null, flow });
-    this.#flowTimer = setInterval(() => void this.#writeInFlow(), 1_000 / FLOW_PER_SECOND);
+    this.#flowTimer = setInterval(() => void this.#writeInFlow(http), 1_000 / FLOW_PER_SECOND);
   }
 
   /** Any other error is dropped, because no later write would show that it has ended. */
@@ -111,13 +110,13 @@ export class PracticeProducer {
     this.store.setState(({ flow }) => ({ isFlowing: false, flow: flow && { ...flow, error } }));
   }
 
-  async #writeInFlow(): Promise<void> {
+  async #writeInFlow(http: HttpClient): Promise<void> {
     const before = this.store.getState().flow;
     // Like any producer with a full buffer, the flow pauses while the cluster does not acknowledge.
     if (before === null || before.waiting >= WAITING_MAX) return;
     this.store.setState({ flow: { ...before, waiting: before.waiting + 1 } });
     const write = this.#nextWrite("random");
-    const outcome = await this.#send(write);
+    const outcome = await this.#send(http, write);
     const { flow, isFlowing } = this.store.getState();
     if (flow === null) return;
     // A write from the time of an outage can time out after later ones have succeeded.
@@ -127,7 +126,7 @@ export class PracticeProducer {
     this.store.setState({
       flow: { ...flow, waiting: flow.waiting - 1, [outcome.kind]: flow[outcome.kind] + 1, error },
     });
-    if (isFlowing && outcome.kind === "failed" && !outcome.isRetriable) this.stopFlow(outcome);
+    if (isFlowing && "text" in outcome && !outcome.isRetriable) this.stopFlow(outcome);
   }
 
   #nextWrite(order: "in-turn" | "random"): Write {
@@ -139,12 +138,12 @@ export class PracticeProducer {
     return { number: ++this.#written, key: key || sampleKey, acks, outcome: { kind: "waiting" }, trace: null };
   }
 
-  async #send({ number, key, acks }: Write): Promise<Outcome> {
+  async #send(http: HttpClient, { number, key, acks }: Write): Promise<Outcome> {
     const startMs = performance.now();
     try {
       // A flow that is running while its topic is deleted must not create it again.
       const query = { acks, timeout: WRITE_TIMEOUT, auto_create: false, ...this.#placementOf(key) };
-      const reply = await liveHttp.produce(this.#topic, JSON.stringify({ key, value: { practice: number } }), query);
+      const reply = await http.produce(this.#topic, JSON.stringify({ key, value: { practice: number } }), query);
       if (acks === "0") return { kind: "sent" };
       const { partition, first_offset: offset } = reply.offsets[0]!;
       if (!SAMPLE_KEYS.includes(key)) this.#typedKey = { key, partition };
@@ -152,7 +151,9 @@ export class PracticeProducer {
     } catch (error) {
       const problem = error instanceof ProblemError ? error.problem : null;
       const kind = problem?.side_effects === "none" ? "failed" : "unknown";
-      return { kind, text: explain(error).text, atMs: serverNow(), isRetriable: problem?.retriable === true };
+      // A flow outlasts the cluster's failures. Without its gateway it ends, so that it does not start writing later.
+      const isRetriable = problem !== null && problem.status !== 0 && (problem.retriable || kind === "unknown");
+      return { kind, text: explain(error).text, atMs: serverNow(), isRetriable };
     }
   }
 

@@ -5,6 +5,8 @@ import { useStore } from "zustand";
 import { onTopic } from "../../access/permission.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { plural } from "../../format/numbers.ts";
+import { useDataState } from "../../live/data-state.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { Choice } from "../../ui/choice.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -26,9 +28,14 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
   const key = useStore(producer.store, (state) => state.key);
   const acks = useStore(producer.store, (state) => state.acks);
   const isFlowing = useStore(producer.store, (state) => state.isFlowing);
-  const isWaiting = useStore(producer.store, (state) => state.write?.outcome.kind === "waiting");
   const busyReason = useBusyReason(topic.name);
   const isAttached = useIsAttached();
+  const write = useAction({
+    id: "practice.write",
+    request: (http) => producer.writeOne(http, isAttached ? null : topic.partitions),
+    done: () => null,
+  });
+  const flow = useAction({ id: "practice.flow", request: async (http) => producer.startFlow(http), done: () => null });
   const [unconfirmed, setUnconfirmed] = useState<{ readonly action: () => void } | null>(null);
   const run = (action: () => void) => {
     acceptedTopics.add(topic.topic_id);
@@ -37,9 +44,10 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
   };
   // The count that the headline shows. The topic's own row can be a second older.
   const { records } = usePartitionSums(topic);
+  const isCurrent = useDataState() === "live";
   // A topic that has records may be an application's, and one click must not add to its data.
   const start = (action: () => void) =>
-    records === 0 || acceptedTopics.has(topic.topic_id) ? run(action) : setUnconfirmed({ action });
+    (isCurrent && records === 0) || acceptedTopics.has(topic.topic_id) ? run(action) : setUnconfirmed({ action });
   const guards = {
     requires: onTopic("WRITE", topic.name),
     disabledReason: topic.internal ? "Internal topics are managed by the cluster." : null,
@@ -76,7 +84,7 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
           tone="primary"
           icon={<Send aria-hidden size={12} />}
           // It is not disabled while a write waits, because it would flicker with every click.
-          onClick={() => isWaiting || start(() => void producer.writeOne(isAttached ? null : topic.partitions))}
+          onClick={() => start(write.run)}
           data-testid="practice-write"
         >
           Write one
@@ -86,7 +94,7 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
           icon={isFlowing ? <Square aria-hidden size={11} /> : <Play aria-hidden size={12} />}
           title={`${FLOW_PER_SECOND} records per second, until you stop it or close this tab`}
           disabledReason={guards.disabledReason ?? busyReason}
-          onClick={() => (isFlowing ? producer.stopFlow() : start(() => producer.startFlow()))}
+          onClick={() => (isFlowing ? producer.stopFlow() : start(flow.run))}
           data-testid="practice-flow"
         >
           {isFlowing ? "Stop flow" : "Start flow"}
@@ -101,8 +109,8 @@ export function WriteControls({ topic, producer }: { topic: TopicFields; produce
           submit={{ tone: "primary", children: "Write", "data-testid": "practice-confirm-write" }}
         >
           <p className="text-sm">
-            This topic already has records. Practice records are real ones, with values such as{" "}
-            <code className="mono">{'{"practice":1}'}</code>, and every reader of the topic receives them
+            This topic {records > 0 ? "already has" : "may have"} records. Practice records are real ones, with values
+            such as <code className="mono">{'{"practice":1}'}</code>, and every reader of the topic receives them
             {topic.groups > 0 && `, including ${plural(topic.groups, "consumer group")}`}.
             {topic.cleanup.includes("compact") && " The topic is compacted, so each replaces the value of its key."}
           </p>

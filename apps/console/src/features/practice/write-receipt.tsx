@@ -19,7 +19,7 @@ const STEP_DELAY_MS = 300;
 
 /** What became of the practice records: the journey of a single one, or the counts of a flow. */
 export function WriteReceipt({ producer }: { producer: PracticeProducer }) {
-  const { write, flow, acks } = useStore(producer.store);
+  const { write, flow, acks, isFlowing } = useStore(producer.store);
   return (
     <div className="flex min-h-5 flex-col justify-center gap-y-0.5 text-ink-2">
       <div role="status" data-testid="practice-receipt" data-outcome={write?.outcome.kind} className="empty:hidden">
@@ -28,16 +28,17 @@ export function WriteReceipt({ producer }: { producer: PracticeProducer }) {
       {(flow !== null || write === null) && (
         <p>
           {flow !== null && <FlowCounts flow={flow} />}
-          {flow?.error ? <FailureText failure={flow.error} /> : MEANINGS[acks]}
+          {flow?.error ? <FailureText failure={flow.error} isFinal={!isFlowing} /> : MEANINGS[acks]}
         </p>
       )}
     </div>
   );
 }
 
-function FailureText({ failure: { text, atMs } }: { failure: Failure }) {
+/** The error of a running flow changes with each write, so screen readers are not alerted to it. */
+function FailureText({ failure: { text, atMs }, isFinal }: { failure: Failure; isFinal: boolean }) {
   return (
-    <span className="text-bad" data-testid="practice-error">
+    <span role={isFinal ? "alert" : undefined} className="text-bad" data-testid="practice-error">
       At {formatSecond(atMs, usePreference("zone"))}: {text}
     </span>
   );
@@ -89,7 +90,7 @@ function Journey({ write }: { write: Write }) {
       return (
         <p>
           {name} was not acknowledged, {outcome.kind === "failed" ? "and not stored" : "but may have been stored"}.{" "}
-          <FailureText failure={outcome} />
+          <FailureText failure={outcome} isFinal />
         </p>
       );
     case "acknowledged":
