@@ -1,4 +1,4 @@
-/** The gateway retains events only while it runs. Those before them are read from the metadata log, as the history is. */
+/** The gateway retains events only while it runs. Earlier ones come from the metadata log, as the history does. */
 import { describeEvent, formatEventCursor, type HistoryStep, type ViewEvent } from "@vitrine/api";
 
 /** The gateway publishes a step's events within this time of the controller's timestamp. */

@@ -1,4 +1,4 @@
-/** The problem list has one entry for all fault rules, without their selectors. This marks the nodes that each affects. */
+/** The problem list has one entry for all fault rules, without their selectors. This marks what each affects. */
 import type { Fault, FlowGraph, FlowNode } from "@vitrine/api";
 
 const ID_PREFIX = "fault-rule:";
