@@ -53,6 +53,8 @@ export function withLabelledTypes(
   const isEnvelope = rows.length > 0 && [...rows, "op"].every((name) => names.includes(name));
   const typeOf = (inferred: SqlType, name: string): SqlType => {
     const values = objects.map((object): unknown => Reflect.get(object, name));
+    if (names.join() === "schema,payload")
+      return name === "payload" ? withLabelledTypes(inferred, values, labels) : inferred;
     if (isEnvelope) return rows.includes(name) ? withLabelledTypes(inferred, values, labels, []) : inferred;
     for (const label of byField.get(name) ?? []) {
       const scalar = scalarTypeOf(label, values.flat(label.dimensions), inferred);

@@ -7,6 +7,7 @@ import type { Format, FormatName, TopicLayout } from "../catalog/definitions.ts"
 import { SqlError } from "../language/errors.ts";
 import { BIGINT, BYTES, type Field, INTEGER, type SqlType, STRING } from "../language/types.ts";
 import { checkFormat } from "./check-format.ts";
+import { embeddedLabels } from "./embedded-schema.ts";
 import { withoutSystemNames } from "./field-names.ts";
 import { inferJsonType, isJsonObject } from "./infer-json.ts";
 import { withLabelledTypes } from "./infer-labelled.ts";
@@ -66,10 +67,15 @@ function samplesOf(records: readonly SampleRecord[], part: "key" | "value"): Sam
 }
 
 /** Null if the payload is not data of the schema: a binary number can look like a schema id. */
-function guessFromSchema(schema: FetchedSchema, payload: Uint8Array | null, isKey: boolean): Guess | null {
+function guessFromSchema(
+  schema: FetchedSchema,
+  payload: Uint8Array | null,
+  isKey: boolean,
+  hasTimes: boolean,
+): Guess | null {
   try {
     const format = formatOfPayload(schema, payload);
-    const type = typeOfSchema(schema, { format });
+    const type = typeOfSchema(schema, { format }, hasTimes);
     if (payload !== null) schemaFormatOf(format).reader(parseSchema(schema, format), type)(payload);
     if (!isKey) return valueGuess(format, type);
     // A Protobuf key is always wrapped, so its fields are the key columns.
@@ -87,10 +93,16 @@ function nullIfForbidden(error: unknown): null {
   throw error;
 }
 
-async function guessFromRegistry(registry: RegistryAddress, topic: string, samples: readonly Sample[], isKey: boolean) {
+async function guessFromRegistry(
+  registry: RegistryAddress,
+  topic: string,
+  samples: readonly Sample[],
+  isKey: boolean,
+  hasTimes = false,
+) {
   if (samples.length === 0) {
     const latest = await run(registry, optional(fetchLatest(subjectOf({ topic, isKey }))));
-    return latest && guessFromSchema(latest, null, isKey);
+    return latest && guessFromSchema(latest, null, isKey, hasTimes);
   }
   const mayBeFramed = ({ bytes, idHeader }: Sample) => idHeader !== null || bytes[0] === 0 || bytes[0] === 1;
   const frames = samples.filter(mayBeFramed).flatMap(({ bytes, idHeader }) => formats().frameOf(bytes, idHeader) ?? []);
@@ -100,7 +112,7 @@ async function guessFromRegistry(registry: RegistryAddress, topic: string, sampl
   for (const frame of new Set([newest, frames.at(-1)!])) {
     const { schema: id } = frame;
     const schema = await fetchRecordSchema(registry, id, () => optional(fetchSchema(id))).catch(nullIfForbidden);
-    const guess = schema && guessFromSchema(schema, frame.payload, isKey);
+    const guess = schema && guessFromSchema(schema, frame.payload, isKey, hasTimes);
     if (guess !== null) return guess;
   }
   return null;
@@ -114,7 +126,9 @@ function guessPrimitive(samples: readonly Sample[], isKey: boolean): Guess {
 
 export function labelsIn(records: readonly SampleRecord[]): Label[] {
   const texts = records.map(({ headers = [] }) => Buffer.from(typeHeaderOf(headers) ?? []).toString());
-  return [...new Set(texts.toReversed())].slice(0, TYPE_HEADERS_MAX).flatMap(labelsOf);
+  const last = records.findLast(({ value }) => value !== null)?.value;
+  const embedded = last ? embeddedLabels(jsonIn(textIn(last))) : [];
+  return [...new Set(texts.toReversed())].slice(0, TYPE_HEADERS_MAX).flatMap(labelsOf).concat(embedded);
 }
 
 function guessValue(samples: readonly Sample[], labels: readonly Label[]): Guess {
@@ -132,15 +146,18 @@ function guessValue(samples: readonly Sample[], labels: readonly Label[]): Guess
 
 /**
  * `records` are in the order of their offsets. Throws a `SqlError` if it needs the registry and that is unavailable.
+ * With `only`, no other labels count, and the times of a registered schema stay numbers (XF21).
  */
 export async function inferLayout(
   topic: string,
   records: readonly SampleRecord[],
   registry: RegistryAccess,
-  labels = labelsIn(records),
+  only?: readonly Label[],
 ): Promise<TopicLayout> {
   const [keys, values] = [samplesOf(records, "key"), samplesOf(records, "value")];
-  const value = (registry && (await guessFromRegistry(registry, topic, values, false))) ?? guessValue(values, labels);
+  const value =
+    (registry && (await guessFromRegistry(registry, topic, values, false, only === undefined))) ??
+    guessValue(values, only ?? labelsIn(records));
   const isKeyless = keys.length === 0 && records.length > 0;
   const key = isKeyless
     ? NO_KEY

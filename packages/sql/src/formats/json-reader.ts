@@ -4,7 +4,7 @@
  */
 import { MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import { ValueError } from "../language/errors.ts";
-import { type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
+import { BIGINT, type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import type { Value } from "../values/value.ts";
 import { noteAbsentColumn } from "./absent-columns.ts";
@@ -93,7 +93,10 @@ function readerFor(type: SqlType, shape: Shape | undefined): Reader {
   }
   if (type.kind === "DECIMAL" && shape?.kind === "scalar" && shape.isBinary === true)
     return (json) => exactDecimal(shape.read(json as never) as never, type);
-  return scalarReader(type);
+  const time = shape?.isDatabaseTime ? shape.alternative : undefined;
+  if (time?.kind !== "scalar" || time.type.kind !== type.kind) return scalarReader(type);
+  const readCount = scalarReader(BIGINT);
+  return (json) => time.read(readCount(json) as never);
 }
 
 function readString(json: unknown): string {

@@ -1,5 +1,6 @@
 import type { Header } from "@vitrine/streams";
 import type { RowCodec } from "./codec.ts";
+import { payloadDecoder } from "./embedded-schema.ts";
 import { jsonReaderFor } from "./json-reader.ts";
 import { jsonEncoderFor } from "./json-writer.ts";
 import { labelsOf, perTypeHeader, rowDecoder, typeHeaderOf } from "./type-header.ts";
@@ -15,9 +16,10 @@ export function jsonCodec({ type, wanted, toRow, toValue }: Wrapping, readsTypeH
   const read = jsonReaderFor(type, wanted);
   const { toBytes, toBinaryString } = jsonEncoderFor(type);
   const decoderFor = perTypeHeader((header) => rowDecoder(labelsOf(header), type));
+  const bySchema = readsTypeHeader ? payloadDecoder(type) : null;
   const readRow = (text: string, headers: readonly Header[] | undefined) => {
     const header = readsTypeHeader && headers !== undefined ? typeHeaderOf(headers) : null;
-    return toRow(read(text, header && decoderFor(header)));
+    return toRow(read(text, header === null ? bySchema : decoderFor(header)));
   };
   return {
     decode: (bytes, headers) => readRow(decodeUtf8(isFramed(bytes) ? bytes.subarray(FRAME_BYTES) : bytes), headers),

@@ -19,10 +19,10 @@ import { wrappingOf } from "./wrapping.ts";
 
 export type { RegistryAccess };
 
-function* inferred(part: TopicPart): Exchange<Field[]> {
+function* inferred(part: TopicPart, hasTimes: boolean): Exchange<Field[]> {
   const { schemaId } = part.format;
   const schema = yield* schemaId === undefined ? optional(fetchLatest(subjectOf(part))) : schemaWithId(schemaId);
-  if (schema !== null) return columnsOfSchema(schema, part);
+  if (schema !== null) return columnsOfSchema(schema, part, hasTimes);
   throw new ValueError(
     `the ${part.isKey ? "key" : "value"} columns cannot be inferred, because the Schema Registry has no subject ` +
       `${subjectOf(part)}; declare the columns, or register a schema` +
@@ -31,8 +31,8 @@ function* inferred(part: TopicPart): Exchange<Field[]> {
 }
 
 /** From the schema `format.schemaId`, or else the subject's latest. An unwrapped column is ROWKEY or ROWVAL. */
-export async function inferColumns(registry: RegistryAccess, part: TopicPart): Promise<Field[]> {
-  return run(requireRegistry(registry, `the format ${part.format.name}`), inferred(part));
+export async function inferColumns(registry: RegistryAccess, part: TopicPart, hasTimes = false): Promise<Field[]> {
+  return run(requireRegistry(registry, `the format ${part.format.name}`), inferred(part, hasTimes));
 }
 
 function registryPartsOf({ topic, columns, keyFormat, valueFormat }: TopicLayout) {

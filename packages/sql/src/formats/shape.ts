@@ -60,6 +60,8 @@ export type Shape = (
    * in microseconds is a BIGINT by default, but can be declared as a TIMESTAMP.
    */
   readonly alternative?: Shape;
+  /** The alternative is a date or time of a database's column, and is inferred instead of the integer (XF24). */
+  readonly isDatabaseTime?: true;
 };
 
 export const UNSUPPORTED: Shape = { kind: "unsupported" };

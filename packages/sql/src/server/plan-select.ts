@@ -2,11 +2,13 @@
 import { findTopic, KafkaError, type LogRecord, openRecordTail } from "@vitrine/kafka-client";
 import type { Catalog, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
 import { findingTimesAsNumbers } from "../expressions/times-as-numbers.ts";
+import { usesRegistry } from "../formats/check-format.ts";
 import { inferLayout, labelsIn } from "../formats/infer-topic.ts";
 import { readingForCaller } from "../formats/registry/record-schema.ts";
 import type { Label } from "../formats/type-header.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { Query } from "../language/statement.ts";
+import { formatType } from "../language/types.ts";
 import { planTransient } from "../planner/plan-query.ts";
 import { requireSource } from "../planner/sources.ts";
 import { validResults } from "../planner/valid-results.ts";
@@ -109,7 +111,10 @@ async function sampleLayout(
   const sample = await sampleOf(topic, context);
   const registry = readingForCaller(context.host.registry, caller);
   const layout = await inferLayout(topic, sample, registry);
-  const subsets = layout.valueFormat.readsTypeHeader ? FEWER_LABELS.map((keeps) => labelsIn(sample).filter(keeps)) : [];
+  const hasTimes =
+    usesRegistry(layout.valueFormat) && layout.columns.some(({ type }) => /DATE|TIME/.test(formatType(type)));
+  const subsets =
+    layout.valueFormat.readsTypeHeader || hasTimes ? FEWER_LABELS.map((keeps) => labelsIn(sample).filter(keeps)) : [];
   const plainLayouts = await Promise.all(subsets.map((labels) => inferLayout(topic, sample, registry, labels)));
   requireAccess(caller, accessTo(layout, "READ"), at);
   return { layout, plainLayouts, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };

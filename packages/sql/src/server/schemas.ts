@@ -20,6 +20,7 @@ export async function readSchemas(
   requests: readonly TopicPart[],
   context: StatementContext,
   at: Position,
+  hasTimes = false,
 ): Promise<InferredColumns> {
   const inferred: { key?: readonly Field[]; value?: readonly Field[] } = {};
   for (const request of requests) {
@@ -28,7 +29,7 @@ export async function readSchemas(
     if (schemaId === undefined)
       requireAccess(context.session.caller, [["DESCRIBE", "SUBJECT", `${request.topic}-${side}`]], at);
     else await requireSchemaId(schemaId, context, at);
-    inferred[side] = plannedColumns(request, context) ?? (await inferColumns(context.host.registry, request));
+    inferred[side] = plannedColumns(request, context) ?? (await inferColumns(context.host.registry, request, hasTimes));
   }
   return inferred;
 }

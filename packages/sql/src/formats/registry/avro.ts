@@ -14,12 +14,12 @@ import {
   TIME,
   TIMESTAMP,
 } from "../../language/types.ts";
-import { type Long, multiplyLongs, toLong } from "../../values/bigint.ts";
 import { integerReaderFor } from "../scalars.ts";
 import { type Entry, objectMapShape, scalarShape, type Shape, type ShapeField, UNSUPPORTED } from "../shape.ts";
 import { readerFor, writerFor } from "./convert.ts";
 import { decimalTypeOf, readDecimal, unscaledBytes } from "./decimals.ts";
 import type { SchemaFormat } from "./schema-format.ts";
+import { timeShape, withDatabaseTime } from "./time-shapes.ts";
 
 const DEFAULT_NAME = "io.confluent.ksql.avro_schemas.KsqlDataSourceSchema";
 const CONNECT = "org.apache.kafka.connect.data.";
@@ -52,14 +52,8 @@ function integerShape(type: SqlType, properties: ReadonlyMap<string, unknown>): 
   const time = MILLISECOND_TYPES.get(logical);
   if (time !== undefined) return scalarShape(time, integerReaderFor(time));
   const finer = FINER_TYPES.get(logical);
-  if (finer === undefined) return scalarShape(type);
-  const [check, units] = [integerReaderFor(finer[0]), BigInt(finer[1])];
-  // Division rounds toward zero, but a time belongs to the millisecond that precedes it.
-  const read = (data: Long) => check(toLong((BigInt(data) - (data < 0 ? units - 1n : 0n)) / units));
-  return {
-    ...scalarShape(type),
-    alternative: scalarShape(finer[0], read, (ms: number) => multiplyLongs(ms, finer[1])),
-  };
+  const plain = finer === undefined ? scalarShape(type) : { ...scalarShape(type), alternative: timeShape(...finer) };
+  return withDatabaseTime(plain, properties.get("connect.name"));
 }
 
 function binaryShape(properties: ReadonlyMap<string, unknown>): Shape {

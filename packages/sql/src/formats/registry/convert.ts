@@ -22,13 +22,14 @@ type Members = Readonly<Record<string, unknown>>;
 const INFERRED_TYPES_MAX = 50_000;
 const INFERRED_DEPTH_MAX = 100;
 
-/** Null if SQL has no such type. A field without one, such as a recursive field, is omitted. */
-export function typeOfShape(root: Shape, isUpperCase: boolean): SqlType | null {
+/** Null if SQL has no such type. A field without one, such as a recursive field, is omitted. `hasTimes`: XF24. */
+export function typeOfShape(root: Shape, isUpperCase: boolean, hasTimes = false): SqlType | null {
   const enclosing = new Set<object>();
   let count = 0;
   const typeOf = (shape: Shape, depth: number): SqlType | null => {
     if (++count > INFERRED_TYPES_MAX)
       throw new ValueError(`the schema expands to more than ${INFERRED_TYPES_MAX} fields; declare the columns`);
+    if (hasTimes && shape.isDatabaseTime) return typeOf(shape.alternative!, depth);
     if (shape.kind === "scalar") return shape.type;
     if (shape.kind === "unsupported" || depth > INFERRED_DEPTH_MAX) return null;
     if (shape.kind === "array") {

@@ -8,16 +8,20 @@ import { typeOfShape } from "./convert.ts";
 import type { TopicPart } from "./schema-format.ts";
 import { parseSchema, schemaFormatOf } from "./schemas.ts";
 
-export function typeOfSchema(schema: FetchedSchema, { format }: Pick<TopicPart, "format">): SqlType {
+export function typeOfSchema(schema: FetchedSchema, { format }: Pick<TopicPart, "format">, hasTimes = false): SqlType {
   const shape = schemaFormatOf(format).shapeOf(parseSchema(schema, format), format);
-  const type = typeOfShape(shape, format.schemaId === undefined);
+  const type = typeOfShape(shape, format.schemaId === undefined, hasTimes);
   if (type === null) throw new ValueError(`schema ${schema.id} has no equivalent in SQL; declare the columns`);
   return type;
 }
 
 /** A key is one column, except in Protobuf, whose keys are always wrapped. */
-export function columnsOfSchema(schema: FetchedSchema, { isKey, format }: Omit<TopicPart, "topic">): Field[] {
-  const type = typeOfSchema(schema, { format });
+export function columnsOfSchema(
+  schema: FetchedSchema,
+  { isKey, format }: Omit<TopicPart, "topic">,
+  hasTimes = false,
+): Field[] {
+  const type = typeOfSchema(schema, { format }, hasTimes && !isKey);
   if (!isProtobuf(format) && (isKey || !format.isWrapped)) return [{ name: isKey ? "ROWKEY" : "ROWVAL", type }];
   if (type.kind !== "STRUCT")
     throw new ValueError(`schema ${schema.id} describes a single ${formatType(type)}; set WRAP_SINGLE_VALUE=false`);

@@ -28,6 +28,7 @@ import { decodeUtf8 } from "../utf8.ts";
 import { writerFor } from "./convert.ts";
 import { decimalTypeOf, readDecimal, unscaledBytes } from "./decimals.ts";
 import type { SchemaFormat } from "./schema-format.ts";
+import { withDatabaseTime } from "./time-shapes.ts";
 
 type Keywords = Readonly<Record<string, unknown>>;
 
@@ -118,8 +119,10 @@ function shapeOf(documents: Documents, located: Located, depth = 0): Shape {
   switch (kind) {
     case "boolean":
       return plainShape(BOOLEAN);
-    case "integer":
-      return plainShape(TIME_TYPES.get(title) ?? (/^int(?:8|16|32)$/.test(String(connectType)) ? INTEGER : BIGINT));
+    case "integer": {
+      const type = TIME_TYPES.get(title) ?? (/^int(?:8|16|32)$/.test(String(connectType)) ? INTEGER : BIGINT);
+      return withDatabaseTime(plainShape(type), title, (count) => JSON.rawJSON(String(count)));
+    }
     case "number":
     case "integer,number":
       return plainShape(DOUBLE);

@@ -27,6 +27,7 @@ import { readerFor, writerFor } from "./convert.ts";
 import { decimalTypeOf, readDecimal, unscaledBytes } from "./decimals.ts";
 import { generateProto } from "./generate-proto.ts";
 import type { SchemaFormat } from "./schema-format.ts";
+import { withDatabaseTime } from "./time-shapes.ts";
 
 const WRAPPER = /^google\.protobuf\.(?:Double|Float|U?Int64|U?Int32|Bool|String|Bytes)Value$/;
 const JSON_MESSAGE = /^google\.protobuf\.(?:Any|Struct|Value|ListValue)$/;
@@ -134,7 +135,7 @@ function itemShape(schema: ProtobufSchema, field: DescField): Shape {
 }
 
 function fieldShape(schema: ProtobufSchema, field: DescField): Shape {
-  const item = itemShape(schema, field);
+  const item = withDatabaseTime(itemShape(schema, field), schema.fieldParameters(field).get("connect.name"));
   if (field.fieldKind === "list") return { kind: "array", item };
   if (field.fieldKind !== "map") return item;
   const { type } = primitiveShape(field.mapKey);
