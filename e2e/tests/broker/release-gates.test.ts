@@ -12,6 +12,8 @@ const UNGATED = new Map<string, string>([
   ["sql-field isStrict", "only plans of version 5 have it"],
   ["sql-field keepsFraction", "only plans of version 5 have it"],
   ["sql-field hasTime", "only plans of version 5 have it"],
+  ["sql-field isFromVitrine", "only plans of version 5 have it"],
+  ["sql-field encodings", "only plans of version 5 have it"],
   ["sql-field isTry", "only plans of version 5 have it"],
   ["sql-property accept.incomplete.results", "an older server skips it if it is stored, and accepts such results"],
   ...["FileStreamSink", "HttpSink", "MqttSink", "RedisSink", "S3Sink"].flatMap((sink) =>

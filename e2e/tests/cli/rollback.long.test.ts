@@ -114,7 +114,7 @@ describeWith(earlierRelease(RELEASE), `a rollback to ${RELEASE}`, ({ entry: earl
     });
   });
 
-  test("does not run a table with an ENVELOPE, which continues after the next upgrade", async () => {
+  test("lacks a table with an ENVELOPE, which continues after the next upgrade", async () => {
     const { run } = dataDirectory(1);
     const current = await vitrineEntry();
     const insert = (cluster: RunningCluster, id: number) => {
@@ -133,10 +133,7 @@ describeWith(earlierRelease(RELEASE), `a rollback to ${RELEASE}`, ({ entry: earl
     });
     await run(earlier, async (cluster) => {
       await insert(cluster, 2);
-      await runSql(cluster, CLICKS + countAs("totals") + click(0));
-      await untilRows(cluster, countOf("totals", 1));
-      await eventuallyMatches(() => queriesOf(cluster), [{ sinks: ["MIRROR"], state: "ERROR" }, { state: "RUNNING" }]);
-      await untilRows(cluster, rows(1));
+      expect(await queriesOf(cluster)).toEqual([]);
     });
     await run(current, (cluster) => untilRows(cluster, rows(2)));
   });

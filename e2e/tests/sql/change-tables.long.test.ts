@@ -33,8 +33,8 @@ const CONNECTORS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   avro: { "key.converter": AVRO, "value.converter": AVRO, "schema.name.adjustment.mode": "avro" },
 };
 
-const declaration = (prefix: string, table: string, replace = "") =>
-  `CREATE ${replace} TABLE ${prefix}_${table} WITH (KAFKA_TOPIC = '${prefix}.public.${table}', ENVELOPE = 'DEBEZIUM');`;
+const declaration = (prefix: string, table: string) =>
+  `CREATE TABLE ${prefix}_${table} WITH (KAFKA_TOPIC = '${prefix}.public.${table}', ENVELOPE = 'DEBEZIUM');`;
 
 async function openShop(program: string, stack: AsyncDisposableStack) {
   const { port } = stack.use(await startSourceServer(program));
@@ -63,7 +63,6 @@ async function openShop(program: string, stack: AsyncDisposableStack) {
       "slot.name": prefix,
       "publication.name": "shop",
       "publication.autocreate.mode": "disabled",
-      "skipped.operations": "none",
     }),
     async change(count: number) {
       for (let done = 0; done < count; done++) await database.query(shopChange(random));
@@ -73,13 +72,13 @@ async function openShop(program: string, stack: AsyncDisposableStack) {
         await expect.poll(async () => (await post(cluster, "/sql", declaration(prefix, table))).status, POLL).toBe(200);
       await runSql(cluster, SHOP_VIEWS.replaceAll("@", `${prefix}_`));
     },
-    async expectEqual(prefixes: readonly string[], step: string, doubts: string | null = null) {
+    async expectEqual(prefixes: readonly string[], step: string) {
       for (const { postgres, vitrine } of SHOP_QUERIES) {
         const { rows } = await database.query({ text: postgres, rowMode: "array" });
         for (const prefix of prefixes)
           await expect
             .poll(() => select(vitrine.replaceAll("@", `${prefix}_`)), { ...POLL, message: `${prefix}, ${step}` })
-            .toEqual({ rows, doubts: vitrine.includes("@tags") ? null : doubts });
+            .toEqual({ rows, doubts: null });
       }
     },
   };
@@ -152,36 +151,63 @@ withProgram("postgres", (program) => {
 
     await database.query("ALTER TABLE orders ADD COLUMN points int DEFAULT 5");
     await database.query("UPDATE orders SET points = 7 WHERE id = (SELECT min(id) FROM orders)");
-    await shop.expectEqual(prefixes, "an added column", "differs_from_source");
-    for (const prefix of prefixes) await runSql(cluster, declaration(prefix, "orders", "OR REPLACE"));
-    const expectPoints = async (sum: number, doubts: string | null) => {
-      for (const prefix of prefixes)
-        await expect
-          .poll(() => shop.select(`SELECT SUM(points) FROM ${prefix}_orders`), POLL)
-          .toEqual({ rows: [[sum]], doubts });
-    };
-    await expectPoints(7, "differs_from_source");
-    await snapshotAfter("SELECT");
     const { rows } = await database.query<{ sum: string }>("SELECT sum(points) FROM orders");
-    await expectPoints(Number(rows[0]!.sum), null);
-    await shop.expectEqual(prefixes, "a snapshot with the column");
+    for (const prefix of prefixes)
+      await expect
+        .poll(() => shop.select(`SELECT SUM(points) FROM ${prefix}_orders`), POLL)
+        .toEqual({ rows: [[Number(rows[0]!.sum)]], doubts: null });
+    await shop.expectEqual(prefixes, "an added column");
+
+    await database.query("ALTER TABLE orders DROP COLUMN points");
+    await database.query("UPDATE orders SET total = total + 1");
+    await shop.expectEqual(prefixes, "a dropped column");
   });
 
-  test("XD16 a skipped truncate and a paused connector are in the results", { timeout: 300_000 }, async () => {
+  test("XF24 times compare alike in every format with a schema", { timeout: 300_000 }, async () => {
+    await using stack = new AsyncDisposableStack();
+    const shop = await openShop(program, stack);
+    const connect = new ConnectClient(shop.cluster.ready.connect);
+    const formats = {
+      AVRO,
+      JSON_SR: "io.confluent.connect.json.JsonSchemaConverter",
+      PROTOBUF: "io.confluent.connect.protobuf.ProtobufConverter",
+    };
+    const where = (row: string) => `WHERE ${row}placed >= TIMESTAMP '2026-03-03 00:00:00'
+      AND ${row}due < DATE '2026-01-19' AND ${row}slot <> TIME '10:30:09'`;
+    const { rows } = await shop.database.query({
+      text: `SELECT id FROM orders ${where("")} ORDER BY 1`,
+      rowMode: "array",
+    });
+    const expectRows = (select: string, expected: unknown) =>
+      expect.poll(async () => (await shop.select(select)).rows, { ...POLL, message: select }).toEqual(expected);
+    for (const [format, converter] of Object.entries(formats)) {
+      const prefix = format.toLowerCase();
+      const settings = { "value.converter": converter, "schema.name.adjustment.mode": "avro" };
+      await connect.create(prefix, { ...shop.configOf(prefix), ...settings });
+      const topic = `${prefix}.public.orders`;
+      await expectRows(`SELECT after->id FROM \`${topic}\` ${where("after->")} ORDER BY 1`, rows);
+      await expectRows(`SELECT after->id FROM \`${topic}\` WHERE after->slot / 1000000 = 37801`, [[1]]);
+      const declare = `CREATE OR REPLACE STREAM ${prefix}_events WITH (KAFKA_TOPIC = '${topic}', VALUE_FORMAT = '${format}');`;
+      await runSql(shop.cluster, declare + declare);
+      await expectRows(`SELECT after->id FROM ${prefix}_events ${where("after->")} ORDER BY 1`, rows);
+    }
+  });
+
+  test("XD16 a skipped truncate and a paused connector fail the readers", { timeout: 300_000 }, async () => {
     await using stack = new AsyncDisposableStack();
     const shop = await openShop(program, stack);
     const { cluster, database } = shop;
     const connect = new ConnectClient(cluster.ready.connect);
-    const { "skipped.operations": _skipped, ...defaults } = shop.configOf("plain");
+    const defaults = { ...shop.configOf("plain"), "skipped.operations": "t" };
     await connect.create("plain", defaults);
     await shop.declare("plain");
     await shop.expectEqual(["plain"], "the snapshot");
 
     await database.query(`CREATE TEMPORARY TABLE kept AS SELECT * FROM orders ORDER BY id LIMIT 2;
       TRUNCATE orders; INSERT INTO orders SELECT * FROM kept`);
-    const doubtsOf = async (table: string) => (await shop.select(`SELECT COUNT(*) FROM plain_${table}`)).doubts;
-    await expect.poll(() => doubtsOf("orders"), POLL).toBe("differs_from_source");
-    expect(await doubtsOf("tags")).toBeNull();
+    const countOf = async (table: string) => (await shop.select(`SELECT COUNT(*) FROM plain_${table}`)).rows;
+    await expect.poll(() => countOf("orders"), POLL).toContain("connector plain lists a problem");
+    expect(await countOf("tags")).toEqual([[6]]);
     const progress = JSON.stringify((await connect.request("GET", "/connectors?expand=progress")).body);
     const repair = { "snapshot.repair.ids": /add (\d+) to snapshot\.repair\.ids/.exec(progress)![1]! };
     await connect.request("PUT", "/connectors/plain/config", { ...defaults, ...repair });
@@ -194,7 +220,7 @@ withProgram("postgres", (program) => {
     await expect.poll(isStale, POLL).toBe(false);
   });
 
-  test("XD17 CP26 an empty snapshot and a dropped table are in the results", { timeout: 300_000 }, async () => {
+  test("XD17 CP26 an empty first snapshot and a dropped table fail the readers", { timeout: 300_000 }, async () => {
     await using stack = new AsyncDisposableStack();
     const shop = await openShop(program, stack);
     const { cluster, database } = shop;
@@ -203,19 +229,19 @@ withProgram("postgres", (program) => {
     for (const table of tables) await database.query(`CREATE TABLE ${table} (id int PRIMARY KEY)`);
     await database.query("INSERT INTO emptied VALUES (1); INSERT INTO dropped VALUES (1)");
     await connect.create("plain", shop.configOf("plain"));
-    const expectTable = (table: string, rows: number[][], doubts: string | null) =>
-      expect.poll(() => shop.select(`SELECT * FROM plain_${table}`), POLL).toEqual({ rows, doubts });
+    const expectTable = (table: string, rows: unknown) =>
+      expect.poll(() => shop.select(`SELECT * FROM plain_${table}`), POLL).toEqual({ rows, doubts: null });
     for (const table of tables) {
-      // The first snapshot has found it empty, which is no reason for doubt.
+      // The first snapshot has found it empty, which is no error.
       if (table === "filled") await database.query("INSERT INTO filled VALUES (1)");
       const declare = async () => (await post(cluster, "/sql", declaration("plain", table))).text();
       await expect.poll(declare, POLL).toContain("Created query");
-      await expectTable(table, [[1]], null);
+      await expectTable(table, [[1]]);
     }
 
     await database.query("DROP TABLE dropped");
-    await expectTable("dropped", [[1]], "differs_from_source");
-    await expectTable("filled", [[1]], null);
+    await expectTable("dropped", expect.stringContaining("no longer captures public.dropped"));
+    await expectTable("filled", [[1]]);
 
     await connect.request("PUT", "/connectors/plain/stop");
     await connect.untilStates("plain", "STOPPED ");
@@ -230,12 +256,12 @@ withProgram("postgres", (program) => {
     await expect.poll(resetOffsets, POLL).not.toContain("is still stopping");
     expect(reset?.status, JSON.stringify(reset?.body)).toBe(200);
     await connect.request("PUT", "/connectors/plain/resume");
-    await expectTable("emptied", [[1]], "differs_from_source");
-    await expectTable("dropped", [[1]], "differs_from_source");
-    await expectTable("filled", [[1], [2]], null);
+    await expectTable("emptied", expect.stringContaining("has found public.emptied empty"));
+    await expectTable("dropped", expect.stringContaining("no longer captures public.dropped"));
+    await expectTable("filled", [[1], [2]]);
 
     await database.query("TRUNCATE emptied");
-    await expectTable("emptied", [], null);
+    await expectTable("emptied", []);
   });
 
   describeWith(javaProgram("debezium/CaptureChanges.java"), "with Debezium", ({ classPath }) => {
@@ -248,7 +274,13 @@ withProgram("postgres", (program) => {
       for (const table of SHOP_TABLES)
         await control(shop.cluster, "PUT", `/topics/real.public.${table}`, { partitions: 3 });
       const capture = async (slot: string, during: () => Promise<unknown>) => {
-        const config = { ...shop.configOf("real"), name: "real", "plugin.name": "pgoutput", "slot.name": slot };
+        const config = {
+          ...shop.configOf("real"),
+          name: "real",
+          "plugin.name": "pgoutput",
+          "slot.name": slot,
+          "skipped.operations": "none",
+        };
         await using debezium = startDebezium(classPath, [config]);
         const isStreaming = `SELECT FROM pg_replication_slots WHERE slot_name = '${slot}' AND active_pid IN (
           SELECT pid FROM pg_stat_replication WHERE state = 'streaming')`;

@@ -82,11 +82,9 @@ withProgram("postgres", (program) => {
     });
     const totals = (source: string) => `SELECT after->shop, SUM(after->total), SUM(after->rate), MIN(after->due),
       MAX(after->opens), MIN(after->created), MAX(after->created), MAX(CAST(after->paid AS TIMESTAMP))
-      FROM ${source} GROUP BY after->shop`;
-    // These totals are right only while no row has changed, so they point to a table with an ENVELOPE.
-    const noticed = [[expect.objectContaining({ reason: "change_events" })], ...expected];
-    await expect.poll(() => rowsOf(`${totals("`shop.public.orders`")} ORDER BY 1`), POLL).toEqual(noticed);
-    await rowsOf(`CREATE STREAM orders (after STRUCT<shop INT, total DECIMAL(6, 2), rate DECIMAL(9, 5), due DATE,
+      FROM ${source} WHERE op = 'r' GROUP BY after->shop`;
+    await expect.poll(() => rowsOf(`${totals("`shop.public.orders`")} ORDER BY 1`), POLL).toEqual(expected);
+    await rowsOf(`CREATE STREAM orders (op STRING, after STRUCT<shop INT, total DECIMAL(6, 2), rate DECIMAL(9, 5), due DATE,
         opens TIME, created TIMESTAMP, paid TIMESTAMP>) WITH (KAFKA_TOPIC = 'shop.public.orders', VALUE_FORMAT = 'JSON');
       CREATE TABLE totals AS ${totals("orders")}`);
     await expect.poll(() => rowsOf("SELECT * FROM totals ORDER BY 1"), POLL).toEqual(expected);

@@ -1,4 +1,4 @@
-/** A table with an ENVELOPE says why it may differ from its source, and the printed fix ends the notice. */
+/** A table with an ENVELOPE follows its source, or fails its readers with a fix that ends the error. */
 import { TYPE_HEADERS } from "@vitrine/core";
 import { Producer } from "@vitrine/kafka-client";
 import { expect, test, vi } from "vitest";
@@ -41,7 +41,7 @@ async function startShop() {
       key,
       value: Buffer.from(names.map((name) => `${name}=${typeOf(name)}`).join("&")),
     });
-    const source = { schema: "public", table: "t", lsn: ++lsn, ts_ms: timestampMs, ...options.source };
+    const source = { version: "1.0", schema: "public", table: "t", lsn: ++lsn, ts_ms: timestampMs, ...options.source };
     const record = {
       key: hasKey ? Buffer.from(JSON.stringify(row, [...keyFields])) : null,
       value: Buffer.from(JSON.stringify({ op, after: op === "d" ? null : row, source, ts_ms: timestampMs })),
@@ -52,11 +52,6 @@ async function startShop() {
     const outcome = await producer.send({ topic, partition, acks: "all", timeoutMs: 5_000 }, [record]);
     expect(outcome.ok).toBe(true);
   };
-  const noticeOf = async (table = "t") => {
-    const result = await client.query(`SELECT * FROM ${table}`);
-    result.close();
-    return result.upstream?.notice.message ?? "";
-  };
   return {
     ...started,
     send,
@@ -65,22 +60,19 @@ async function startShop() {
       const position = { lsn: ++lsn, ts_ms: await nextMs() };
       for (const [at, row] of rows.entries()) {
         const snapshot = at === rows.length - 1 ? "last" : at === 0 ? "first" : "true";
-        await send("r", row, { ...options, source: { ...position, snapshot } });
+        await send("r", row, { ...options, source: { ...options.source, ...position, snapshot } });
       }
     },
-    untilNotice: (part: string, table = "t") =>
+    untilError: (part: string, table = "t") =>
       until(async () => {
-        const notice = await noticeOf(table);
-        expect(notice).toContain(part);
-        return notice;
+        const error = await client.failure(`SELECT * FROM ${table}`);
+        expect(error).toContain(part);
+        return error;
       }),
-    async untilExact(lines: readonly string[], table = "t") {
-      await untilLines(client, `SELECT * FROM ${table}`, lines);
-      await until(async () => expect(await noticeOf(table)).toBe(""));
-    },
-    /** Runs the statements that a notice quotes. */
-    async follow(notice: string) {
-      const statements = Array.from(notice.matchAll(/`([^`]+;)`/g), ([, statement]) => statement);
+    untilExact: (lines: readonly string[], table = "t") => untilLines(client, `SELECT * FROM ${table}`, lines),
+    /** Runs the statements that an error quotes. */
+    async follow(error: string) {
+      const statements = Array.from(error.matchAll(/`([^`]+;)`/g), ([, statement]) => statement);
       await client.run(statements.join(" "));
     },
     /** REBUILD goes by what the query has committed. */
@@ -102,7 +94,7 @@ async function startShop() {
 
 const row = (id: number, more = {}): Fields => ({ id, n: 10 * id, ...more });
 
-test("XD18 a recreated topic is a doubt, and prevents a rebuild, until it has a whole snapshot", async () => {
+test("XD18 a recreated topic is an error, and prevents a rebuild, until it has a whole snapshot", async () => {
   const shop = await startShop();
   const { client, admin } = shop;
   await shop.snapshot([row(1), row(2)]);
@@ -117,8 +109,8 @@ test("XD18 a recreated topic is a doubt, and prevents a rebuild, until it has a 
   await shop.send("r", row(2), { source: { snapshot: "last", lsn: 1, ts_ms: 1 } });
   await shop.send("c", row(3));
   await client.run(`RESUME ${query!.id}`);
-  await until(async () => expect(await linesOf(client, "SELECT * FROM t")).toContain("3 30"));
-  expect(await shop.untilNotice("was deleted and created again", "copy")).toContain(NEW_SNAPSHOT);
+  await until(async () => expect(await linesOf(client.accepting(), "SELECT * FROM t")).toContain("3 30"));
+  expect(await shop.untilError("was deleted and created again", "copy")).toContain(NEW_SNAPSHOT);
   expect(await client.failure("REBUILD t")).toMatch(/deleted and created again.*take a new snapshot/);
 
   await shop.snapshot([row(2), row(3)]);
@@ -129,85 +121,97 @@ test("XD18 a recreated topic is a doubt, and prevents a rebuild, until it has a 
   await shop.untilExact(["2 20", "3 30"], "copy");
 });
 
-test("XD17 rows from before an empty snapshot, or of a dropped table, are a doubt", async () => {
+test("XD17 rows from before an empty snapshot, or of a dropped table, are an error", async () => {
   const shop = await startShop();
-  const firstSnapshotMs = await shop.nextMs();
   await shop.send("c", row(1));
   await shop.client.run(CREATE);
-  await shop.report([["public.t", await shop.nextMs()]]);
-  await shop.untilNotice("found public.t empty");
-  await shop.report([["public.t", firstSnapshotMs]]);
+  await shop.report([["public.t", null]]);
   await shop.untilExact(["1 10"]);
-
   await shop.report([["public.t", await shop.nextMs()]]);
-  await shop.send("c", row(2));
-  await untilLines(shop.client, "SELECT * FROM t", ["1 10", "2 20"]);
-  expect(await shop.untilNotice("found public.t empty")).toContain(NEW_SNAPSHOT);
-  await shop.snapshot([row(2)]);
-  await shop.untilExact(["2 20"]);
-
-  await shop.report([["public.t", await shop.nextMs()]]);
-  expect(await shop.untilNotice("found public.t empty")).toContain("truncate it");
+  await shop.untilError("has found public.t empty");
   await shop.send("t", null);
-  await shop.untilExact([]);
-
-  // The table was empty when the snapshot found it so.
-  await shop.send("c", row(3));
-  await shop.send("d", row(3));
-  await shop.report([["public.t", await shop.nextMs()]]);
-  await shop.send("c", row(4));
-  await shop.untilExact(["4 40"]);
-
+  await shop.send("c", row(2));
+  await shop.untilExact(["2 20"]);
   await shop.report([["public.other", null]]);
-  await shop.follow(await shop.untilNotice("no longer captures public.t"));
+  await shop.follow(await shop.untilError("no longer captures public.t"));
   expect(await shop.client.sourceNames()).toEqual([]);
 });
 
-test("XD10 the advice for a dropped, a renamed and an added column ends its notice", async () => {
+test("XD23 the table follows added, dropped, renamed and widened columns", async () => {
   const shop = await startShop();
   const { client } = shop;
   await shop.snapshot([row(1, { a: 1 }), row(2, { a: 2 })]);
-  await client.run(CREATE);
-  await shop.send("u", row(2));
-  await shop.follow(await shop.untilNotice("no column of that name"));
-  await client.run(CREATE);
-  await shop.untilExact(["1 10", "2 20"]);
-
-  await shop.send("u", { id: 2, m: 20 });
-  await shop.follow(await shop.untilNotice("no column of that name"));
-  await client.run(CREATE);
-  await untilLines(client, "SELECT * FROM t", ["1 null", "2 20"]);
-  expect(await shop.untilNotice(NEW_SNAPSHOT)).not.toContain("`");
-  await shop.snapshot([1, 2].map((id) => ({ id, m: 10 * id })));
-  await shop.untilExact(["1 10", "2 20"]);
-
-  await shop.send("u", { id: 2, m: 20, b: 5 });
-  await shop.follow(await shop.untilNotice("another column"));
-  await shop.untilNotice(NEW_SNAPSHOT);
-  await shop.snapshot([1, 2].map((id) => ({ id, m: 10 * id, b: id === 2 ? 5 : null })));
-  await shop.untilExact(["1 10 null", "2 20 5"]);
-
-  // A column that came and went.
-  await shop.send("u", { id: 1, m: 10, b: 1, c: 1 });
-  await shop.send("u", { id: 2, m: 20, b: 2 });
-  await shop.follow(await shop.untilNotice("another column"));
+  await client.run(`${CREATE} CREATE TABLE total AS SELECT 1 AS id, SUM(n) AS n FROM t GROUP BY 1`);
   await shop.untilExact(["1 10 1", "2 20 2"]);
+  await shop.send("u", row(2, { n: 21, a: 2, b: 5 }));
+  await shop.untilExact(["1 10 1 null", "2 21 2 5"]);
+  await shop.send("u", row(2, { n: 22, b: 5 }));
+  await shop.untilExact(["1 10 null", "2 22 5"]);
+  await shop.snapshot([row(1, { c: null }), row(2, { c: 5 })]);
+  await untilLines(client, "SELECT id, c FROM t", ["1 null", "2 5"]);
+  await shop.send("u", row(1, { c: "BOI=" }), { types: { c: "Decimal:2" } });
+  await shop.untilExact(["1 10 12.5", "2 20 5"]);
+  // A column that came and went.
+  const [query] = await client.queries();
+  await client.run(`PAUSE ${query!.id}`);
+  await shop.send("u", row(1, { c: 1, d: 1 }));
+  await shop.send("u", row(2, { n: 23, c: 2 }));
+  await client.run(`RESUME ${query!.id}`);
+  await shop.untilExact(["1 10 1", "2 23 2"]);
+  await shop.untilExact(["1 33"], "total");
+  expect((await client.queries()).map(({ state }) => state)).toEqual(["RUNNING", "RUNNING"]);
 });
 
-test("XD2 the newest event's type wins, unless it is a string only for NaN or an infinity", async () => {
+test("XD23 a dropped column that a query reads is an error until it no longer does", async () => {
   const shop = await startShop();
-  const types = { d: "Decimal:0" };
-  await shop.send("c", row(1, { d: "Bw==" }), { types });
+  const { client } = shop;
+  await shop.snapshot([row(1, { a: 1 })]);
+  await client.run(`${CREATE} CREATE TABLE copy AS SELECT id, a FROM t`);
+  await shop.untilExact(["1 1"], "copy");
+  await shop.send("u", row(1));
+  await shop.untilError("the source lacks a column", "copy");
+  await until(async () => expect((await client.queries())[0]).toMatchObject({ state: "ERROR" }));
+  expect(await linesOf(client.accepting(), "SELECT * FROM copy")).toEqual(["1 1"]);
+  expect(await client.failure(CREATE.replace("TABLE t", "OR REPLACE TABLE t (id BIGINT, n BIGINT)"))).toContain(
+    "a persistent query reads it",
+  );
+  await client.run("DROP TABLE copy CASCADE");
+  await shop.untilExact(["1 10"]);
+});
+
+test("XD10 with Debezium, a column that was added is an error until a new snapshot", async () => {
+  const shop = await startShop();
+  const options = { source: { version: "3.0.0.Final" } };
+  await shop.snapshot([row(1), row(2)], options);
   await shop.client.run(CREATE);
-  await shop.send("c", row(2, { n: "x", d: "Bw==" }), { types });
-  await shop.follow(await shop.untilNotice("does not fit"));
-  await shop.send("c", row(3, { n: "y", d: "NaN" }));
+  await shop.send("u", row(2, { b: 5 }), options);
+  expect(await shop.untilError("before it was added")).toContain(NEW_SNAPSHOT);
+  await shop.snapshot([row(1, { b: 5 }), row(2, { b: 5 })], options);
+  await shop.untilExact(["1 10 5", "2 20 5"]);
+});
+
+test("XD2 XD10 a value that does not fit is an error, never NULL, until its column has another type", async () => {
+  const shop = await startShop();
+  await shop.send("c", row(1, { d: 0 }), { types: { d: "Date" } });
+  await shop.send("c", row(2, { d: "infinity" }));
   await shop.client.run(CREATE);
-  await untilLines(shop.client, "SELECT * FROM t", ["1 10 7", "2 x 7", "3 y null"]);
-  const notice = await shop.untilNotice("such as STRING");
-  await shop.follow(notice);
-  await shop.client.run(CREATE.replace("WITH", "(id BIGINT, n STRING, d STRING) WITH"));
-  await shop.untilExact(["1 10 7", "2 x 7", "3 y NaN"]);
+  const error = await shop.untilError("such as STRING");
+  await untilLines(shop.client.accepting(), "SELECT * FROM t", ["1 10 0"]);
+  await shop.follow(error.replace("D DATE", "D STRING"));
+  await shop.untilExact(["1 10 1970-01-01", "2 20 infinity"]);
+});
+
+test("XD8 a truncate of one of the topic's tables leaves the rows of the other", async () => {
+  const shop = await startShop();
+  const [east, west] = [{ source: { table: "east" } }, { source: { table: "west" } }];
+  await shop.snapshot([row(1), row(2)], east);
+  await shop.snapshot([row(3)], west);
+  await shop.client.run(CREATE);
+  await shop.untilExact(["1 10", "2 20", "3 30"]);
+  await shop.send("t", null, east);
+  await shop.untilExact(["3 30"]);
+  await shop.send("c", row(3), east);
+  await shop.untilError("a row with the same key");
 });
 
 test("XD2 a key with microseconds is a STRING", async () => {
@@ -218,17 +222,17 @@ test("XD2 a key with microseconds is a STRING", async () => {
   await shop.untilExact(["2023-11-14T22:13:20.000 1700000000000", "2023-11-14T22:13:20.000001 1700000000000"]);
 });
 
-test("XD11 events without a key are a doubt until a snapshot with keys", async () => {
+test("XD11 events without a key are an error until a snapshot with keys", async () => {
   const shop = await startShop();
   await shop.send("c", row(1));
   await shop.client.run(CREATE);
   await shop.send("c", row(2), { hasKey: false });
-  expect(await shop.untilNotice("its primary key again")).not.toContain("COALESCE");
+  expect(await shop.untilError("its primary key again")).not.toContain("COALESCE");
   await shop.snapshot([row(1), row(2)]);
   await shop.untilExact(["1 10", "2 20"]);
 });
 
-test("XD22 after the primary key has changed, the notices lead to an exact table", async () => {
+test("XD22 after the primary key has changed, the errors lead to an exact table", async () => {
   const shop = await startShop();
   const { client } = shop;
   const newKey = { keyFields: ["id", "n"] };
@@ -236,11 +240,11 @@ test("XD22 after the primary key has changed, the notices lead to an exact table
   await client.run(CREATE);
   await shop.untilExact(["1 10", "2 20"]);
   await shop.send("c", row(1, { n: 11 }), newKey);
-  const outdated = await shop.untilNotice("whose key is not (ID)");
+  const outdated = await shop.untilError("whose key is not (ID)");
   expect(outdated).not.toContain("unreadable");
   await shop.follow(outdated);
   await client.run(CREATE);
-  const incomplete = await shop.untilNotice("whose key is not (ID, N)");
+  const incomplete = await shop.untilError("whose key is not (ID, N)");
   expect(incomplete).toContain(NEW_SNAPSHOT);
   expect(incomplete).not.toContain("DROP");
   await shop.snapshot([row(1), row(1, { n: 11 }), row(2)], newKey);

@@ -237,7 +237,7 @@ test("XF21 the counts of an undeclared topic stay numbers where the query needs 
   const topic = "counted";
   const events = CAPTURED.map((row) => `{"before":null,"after":${row},"op":"c"}`);
   const client = await clientWith(topic, events, TYPES);
-  expect(await select(client, `MAX(after->created / 1000) FROM ${topic}`)).toBe("change_events 253402300799999");
+  expect(await select(client, `MAX(after->created / 1000) FROM ${topic} WHERE op = 'c'`)).toBe("253402300799999");
   const last = "253402300799999999";
   for (const condition of [
     "# > 1700000000000000",
@@ -249,9 +249,9 @@ test("XF21 the counts of an undeclared topic stay numbers where the query needs 
     expect(await select(client, sql), sql).toBe("-26588.24");
     expect(await select(client, `${sql} EMIT CHANGES LIMIT 1`), sql).toBe("-26588.24");
   }
-  expect(await select(client, `t FROM (SELECT MAX(after->created) t FROM ${topic}) WHERE t = ${last}`)).toBe(
-    `change_events ${last}`,
-  );
+  expect(
+    await select(client, `t FROM (SELECT MAX(after->created) t FROM ${topic} WHERE op = 'c') WHERE t = ${last}`),
+  ).toBe(last);
   expect(await select(client, `after->due FROM ${topic} WHERE after->due = 19797`)).toBe("19797");
 });
 

@@ -93,7 +93,10 @@ test.concurrent("XD16 a table over change events follows the state and the probl
   const uses = (connector: string, table: string) =>
     cluster.write("connect-status", [{ key: `status-topic-shop.public.${table}:connector-${connector}`, value: {} }]);
   for (const table of ["orders", "items"]) {
-    await cluster.write(`shop.public.${table}`, [{ key: '{"id":1}', value: { op: "c", after: { id: 1, n: 2 } } }]);
+    const source = { schema: "public", table };
+    await cluster.write(`shop.public.${table}`, [
+      { key: '{"id":1}', value: { op: "c", after: { id: 1, n: 2 }, source } },
+    ]);
     await client.run(`CREATE TABLE ${table} (id INT PRIMARY KEY, n INT)
       WITH (KAFKA_TOPIC = 'shop.public.${table}', ENVELOPE = 'DEBEZIUM')`);
     await uses("shop", table);
@@ -102,7 +105,7 @@ test.concurrent("XD16 a table over change events follows the state and the probl
   const expectDoubts = (expected: readonly boolean[]) =>
     until(async () => {
       const marks = await Promise.all(["by_n", "items"].map((table) => marksOf(client, table)));
-      expect(marks.map(({ upstream }) => upstream?.summary === "differs_from_source")).toEqual(expected);
+      expect(marks.map(({ stale }) => stale?.notice.message.includes("lists a problem") === true)).toEqual(expected);
     });
 
   await status("status-task-shop-0", "RUNNING", { problems: ["copies of public.orders may have wrong rows"] });

@@ -1,5 +1,5 @@
 /** What a record means for the table. Events pass through a repartition topic, so their JSON is permanent. */
-import { ownValue } from "@vitrine/core";
+import { ownValue, TRUNCATE_HEADER } from "@vitrine/core";
 import type { Header } from "@vitrine/streams";
 import { isJsonObject } from "../formats/infer-json.ts";
 import { ValueError } from "../language/errors.ts";
@@ -14,12 +14,16 @@ export interface Order {
   readonly lsn: number | null;
   /** The log position that all rows of one snapshot share (XD8). */
   readonly snapshot?: string;
+  /** The source table. The plans of release 0.6.0 take all events for those of one. */
+  readonly table?: string;
 }
 
 interface Located {
   readonly order: Order;
   /** When the change was committed, or its snapshot began. */
   readonly timestampMs: number;
+  /** It belongs to a read of the table, as an incremental snapshot's row or the truncate before the rows (XD8). */
+  readonly isOfRead?: true;
 }
 
 export interface RowEvent extends Located {
@@ -36,7 +40,11 @@ export interface RowEvent extends Located {
 export type ChangeEvent =
   | RowEvent
   | (Located & { readonly op: "delete" | "tombstone"; readonly key: string; readonly isMove: boolean })
-  | (Located & { readonly op: "truncate" });
+  | (Located & {
+      readonly op: "truncate";
+      /** Every partition has a copy of it (XD24). */
+      readonly isCopy?: true;
+    });
 
 export interface ChangeRecord {
   /** Null for a tombstone. */
@@ -74,21 +82,37 @@ export function sourceText(value: Decoded | null, name: string): string | null {
   return typeof text === "string" ? text : null;
 }
 
+/** It includes the database, because one table of several databases can be routed to one topic. */
+export function sourceTableOf(value: Decoded | null): string {
+  return ["db", "schema", "table"].flatMap((name) => sourceText(value, name) ?? []).join(".");
+}
+
 export function plainFields(members: Members, types: FieldTypes | null, unsent: readonly string[] = []): Fields {
   const plain = (name: string, json: unknown) => (unsent.includes(name) ? null : plainValue(json, types?.get(name)));
   return Object.fromEntries(Object.entries(members).map(([name, json]) => [name, plain(name, json)]));
 }
 
 /** Null for a record that changes no row. `keyOf` returns null if the record has no key, and so does this function. */
-export function changeEventOf(record: ChangeRecord, keyOf: () => string | null): ChangeEvent | null {
+export function changeEventOf(record: ChangeRecord, keyOf: () => string | null, isStrict: boolean): ChangeEvent | null {
   const { value, headers, partition } = record;
   const envelope = value?.members ?? null;
   const source = (isJsonObject(envelope?.["source"]) ? envelope["source"] : {}) as Members;
   const timestampMs = Math.max(0, Math.floor(numberIn(source, "ts_ms") ?? record.timestampMs));
   const sentMs = numberIn(envelope ?? {}, "ts_ms") ?? record.timestampMs;
-  const order: Order = { partition, sentMs, lsn: numberIn(source, "lsn") };
+  const order: Order = {
+    partition,
+    sentMs,
+    lsn: numberIn(source, "lsn"),
+    ...(isStrict && { table: sourceTableOf(value) }),
+  };
   const [op, after] = envelope === null ? ["tombstone"] : [envelope["op"], envelope["after"]];
-  if (op === "t") return { op: "truncate", order, timestampMs };
+  if (op === "t") {
+    if (!headers.some(({ key }) => key === TRUNCATE_HEADER)) return { op: "truncate", order, timestampMs };
+    // The state of release 0.6.0 has no place for copies. Without an LSN, each precedes the rows of its millisecond.
+    if (!isStrict) return { op: "truncate", order: { ...order, lsn: null }, timestampMs };
+    const isOfRead = (source["snapshot"] ?? "false") !== "false";
+    return { op: "truncate", order, timestampMs, isCopy: true, ...(isOfRead && { isOfRead }) };
+  }
   const isRow = (op === "r" || op === "c" || op === "u") && isJsonObject(after);
   if (!isRow && op !== "d" && envelope !== null) throw new ValueError(NOT_AN_EVENT);
   const key = keyOf();
@@ -109,5 +133,6 @@ export function changeEventOf(record: ChangeRecord, keyOf: () => string | null):
     isMove,
     order: isSnapshot ? { ...order, snapshot: position() } : order,
     timestampMs,
+    ...(isStrict && op === "r" && !isSnapshot && { isOfRead: true }),
   };
 }

@@ -23,15 +23,14 @@ import {
 } from "../language/types.ts";
 import type { StepOf } from "../planner/plan.ts";
 import type { Row, Value } from "../values/value.ts";
+import { decoded, guessedDecoding, statedDecoding } from "./encodings.ts";
 import type { FieldTypes, Members } from "./envelope.ts";
-import { type Fields, type FieldType, isPlaceholder, type Plain, plainValue } from "./field-values.ts";
+import { type Fields, isPlaceholder, type Plain, plainValue } from "./field-values.ts";
 import type { SourceRow } from "./large-values.ts";
 import type { Flaw } from "./table-state.ts";
 
 /** A `numeric` without a scale gets at least this one, because later values may have more digits than the sample. */
 const VARIABLE_SCALE_MIN = 10;
-/** As milliseconds this is the year 5138, and as microseconds 1973. */
-const MICROSECONDS_MIN = 1e14;
 const MATCHES_CACHED_MAX = 16;
 
 const LABEL_TYPES: readonly (readonly [RegExp, SqlType])[] = [
@@ -70,9 +69,13 @@ function hidesType({ name, dimensions }: Label, json: unknown): boolean {
 const isFinerThanMs = (type: SqlType, value: Plain) =>
   type.kind.startsWith("TIME") && typeof value === "string" && /\.\d{3}0*[1-9]/.test(value);
 
-/** `rows` begin with the newest event, whose fields become the columns. */
-export function inferColumns(rows: readonly SampledRow[], keyNames: readonly string[]): Field[] {
-  const fields = Object.keys(rows[0]!.members).map((name): Field => {
+/** `rows` begin with the newest event. */
+export function inferColumns(
+  rows: readonly SampledRow[],
+  keyNames: readonly string[],
+  names: readonly string[],
+): Field[] {
+  const fields = names.map((name): Field => {
     const cells = rows.map(({ members, types }) => ({ json: ownValue(members, name) ?? null, label: types.get(name) }));
     const samples = cells.map(({ json }) => json).filter((json) => !isPlaceholder(json));
     const typed = cells.filter(({ label }) => label !== undefined);
@@ -86,30 +89,14 @@ export function inferColumns(rows: readonly SampledRow[], keyNames: readonly str
   return withoutSystemNames(withUpperCaseNames(fields));
 }
 
-/** Without a schema, only the declared type tells how a value is encoded (XD3). */
-function assumedType(value: Plain, type: SqlType): FieldType | undefined {
-  if (type.kind === "DECIMAL") {
-    if (typeof value === "object") return { name: "VariableScaleDecimal", scale: 0 };
-    if (typeof value !== "string" || !/^(?:[\w+/]{4})*[\w+/]{2}[\w+/=]{2}$/.test(value)) return undefined;
-    if (type.scale > 0 || /\D/.test(value)) return { name: "Decimal", scale: type.scale };
-    throw new ValueError(`'${value}' may be digits or base64, and the event has no schema`);
-  }
-  if (type.kind === "TIME") return { name: "MicroTime", scale: 0 };
-  if (type.kind !== "TIMESTAMP") return undefined;
-  return { name: Math.abs(Number(value)) < MICROSECONDS_MIN ? "Timestamp" : "MicroTimestamp", scale: 0 };
-}
-
-function withAssumedType(value: Plain, type: SqlType): Plain {
-  if (type.kind === "ARRAY" && Array.isArray(value))
-    return value.map((item: Plain) => withAssumedType(item, type.item));
-  return value === null ? null : plainValue(value, assumedType(value, type));
-}
-
-function valueReader(type: SqlType): (value: Plain, isTyped: boolean) => Value {
+/** Only a step with a revision has `isStrict`. */
+function valueReader(column: Field, { encodings, revision }: StepOf<"changes">) {
+  const { name, type } = column;
   const read = jsonReaderFor(type);
-  return (value, isTyped) => {
+  const decoding = revision === undefined ? guessedDecoding : statedDecoding(column, new Map(encodings).get(name));
+  return (value: Plain, isTyped: boolean): Value => {
     if (value === null || (type.kind === "STRING" && typeof value === "string")) return value;
-    return read(JSON.stringify(isTyped ? value : withAssumedType(value, type)));
+    return read(JSON.stringify(isTyped ? value : decoded(value, type, decoding)));
   };
 }
 
@@ -133,8 +120,9 @@ function matcher(columns: readonly Field[]): (fields: Fields) => readonly (strin
 export class OtherKeyError extends ValueError {}
 
 /** The reader throws a `ValueError` if two keys of the source could become one (XD5). */
-export function keyReader(columns: readonly Field[]): (fields: Fields, isTyped: boolean) => Row {
-  const [match, readers] = [matcher(columns), columns.map(({ type }) => valueReader(type))];
+export function keyReader(step: StepOf<"changes">): (fields: Fields, isTyped: boolean) => Row {
+  const { columns } = step.key;
+  const [match, readers] = [matcher(columns), columns.map((column) => valueReader(column, step))];
   return (fields, isTyped) => {
     const names = match(fields);
     if (names.includes(undefined) || Object.keys(fields).length > names.length)
@@ -153,18 +141,20 @@ export function keyReader(columns: readonly Field[]): (fields: Fields, isTyped: 
 }
 
 /**
- * The reader returns the columns other than the key's, and passes an example of each flaw to `onFlaw`.
+ * The reader returns the columns other than the key's, and passes an example of each flaw to `onFlaw`. It returns
+ * null for a row with an unknown value, except for a plan of release 0.6.0, which has NULL there.
  *
  * The newest event at the time of the statement tells which side is out of date. If an earlier row has another field,
  * the source has dropped that column, and the table is right to omit it. If an earlier row lacks one of that event's
  * fields, the source has added the column since. Only a later row shows that the table's columns are outdated.
  */
 export function rowReader(
-  { key, values: valueColumns, columnOrigin, newestEvent }: StepOf<"changes">,
+  step: StepOf<"changes">,
   onFlaw: (flaw: Flaw, example: string) => void,
-): (row: SourceRow) => { values: Row; flaws: Flaw[] } {
+): (row: SourceRow) => { values: Row | null; flaws: Flaw[] } {
+  const { key, values: valueColumns, columnOrigin, newestEvent, revision } = step;
   const [columns, keyCount] = [[...key.columns, ...valueColumns], key.columns.length];
-  const [match, readers] = [matcher(columns), columns.map(({ type }) => valueReader(type))];
+  const [match, readers] = [matcher(columns), columns.map((column) => valueReader(column, step))];
   const inNewest = matchNames(columns, newestEvent?.fields ?? []).map((at) => at >= 0);
   return ({ fields, unsent, isTyped, order }) => {
     const isEarlier = newestEvent !== undefined && order.sentMs <= newestEvent.sentMs;
@@ -177,8 +167,11 @@ export function rowReader(
     const names = match(fields);
     const values = columns.slice(keyCount).map((column, index) => {
       const name = names[keyCount + index];
-      if (name === undefined)
-        return flawed(isEarlier && inNewest[keyCount + index]! ? "absent" : "dropped", formatName(column.name));
+      if (name === undefined) {
+        if (!isEarlier || !inNewest[keyCount + index]!) return flawed("dropped", formatName(column.name));
+        // Vitrine's connector sends the rows again, or lists a problem, unless the added column is NULL in all of them.
+        return newestEvent.isFromVitrine ? null : flawed("absent", formatName(column.name));
+      }
       const { isKnown = true, awaits } = ownValue(unsent, name) ?? {};
       if (!isKnown || awaits !== undefined) return flawed("unknown", formatName(column.name));
       try {
@@ -187,11 +180,12 @@ export function rowReader(
         return flawed("unfit", `${formatName(column.name)}: ${errorMessageOf(error)}`);
       }
     });
+    const isWithheld = revision !== undefined && flaws.size > 0;
     const all = Object.keys(fields);
     const mayHaveMore =
       columnOrigin !== "list" && !isEarlier && (all.length > names.length || names.includes(undefined));
     const extra = mayHaveMore ? all.find((name) => !names.includes(name)) : undefined;
     if (extra !== undefined) flawed("extra", extra);
-    return { values, flaws: [...flaws] };
+    return { values: isWithheld ? null : values, flaws: [...flaws] };
   };
 }

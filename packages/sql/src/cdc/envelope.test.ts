@@ -10,15 +10,15 @@ import type { StepOf } from "../planner/plan.ts";
 import { SqlTestDriver } from "../testing/index.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { inferColumns } from "./columns.ts";
+import { differenceInConnectors, differenceOf } from "./differences.ts";
 import { envelopeDecoder } from "./envelope.ts";
 import { isPlaceholder, PLACEHOLDER, plainValue } from "./field-values.ts";
-import { connectorNotices, differenceNotices } from "./notices.ts";
 import type { Flaw } from "./table-state.ts";
 import { KEYLESS_TOTAL, OTHER_KEY_TOTAL } from "./totals.ts";
 
 const TOPIC = "shop.public.orders";
 
-function planOf(columns: string, more: Partial<StepOf<"changes">> = {}) {
+function planOf(columns: string, more: Partial<StepOf<"changes">> = {}, isStrict = true) {
   const { catalog } = new SqlTestDriver(`CREATE TABLE t (${columns}) WITH (KAFKA_TOPIC='t', FORMAT='JSON');
     CREATE STREAM events (v INT) WITH (KAFKA_TOPIC='${TOPIC}', FORMAT='JSON');`);
   const [sink, source] = [catalog.source("T")!, catalog.source("EVENTS")!];
@@ -33,16 +33,19 @@ function planOf(columns: string, more: Partial<StepOf<"changes">> = {}) {
     table: "T",
     values: values!,
     columnOrigin: "schema",
+    ...(isStrict && { revision: 0 }),
     input: { id: "source", kind: "source", produces: "STREAM", key: noKey, rowTypes: [], source, columns: [] },
     ...more,
   };
-  return { version: 1, root, sink } as const;
+  return isStrict
+    ? ({ version: 5, isStandard: true, isStrict, root, sink } as const)
+    : ({ version: 1, root, sink } as const);
 }
 
-function start(columns: string, more: Partial<StepOf<"changes">> = {}) {
+function start(columns: string, more: Partial<StepOf<"changes">> = {}, isStrict = true) {
   const flaws: [Flaw, string][] = [];
   const problems: string[] = [];
-  const topology = buildPersistent(planOf(columns, more), {
+  const topology = buildPersistent(planOf(columns, more, isStrict), {
     registry: null,
     onProblem: ({ message }) => problems.push(message),
     onFlaw: (...flaw) => flaws.push(flaw),
@@ -85,16 +88,18 @@ test("XD1 XD6 XD9 each event changes its own row, at the time of its commit", ()
   expect([flaws, problems]).toEqual([[], [expect.stringContaining("not a change event")]]);
 });
 
-test("XD10 a flaw names its column, and whether the source added or dropped that", () => {
+test.each([true, false])("XD10 XD12 a flaw names its column, and withholds its row if isStrict is %s", (isStrict) => {
   const newestEvent = { sentMs: 1_500, fields: ["id", "b"] };
-  const { send, flaws } = start("id INT PRIMARY KEY, a INT, b STRING", { newestEvent });
+  const { send, flaws } = start("id INT PRIMARY KEY, a INT, b STRING", { newestEvent }, isStrict);
   const rows = [{ a: 1, old: 0 }, { b: "x" }, { a: "one", b: "y", c: 3 }, { a: 4, b: PLACEHOLDER }];
-  expect(rows.map((row, id) => send("u", { id }, row, "id=int32")[0]![1])).toEqual([
+  const withNulls = [
     { A: 1, B: null },
     { A: null, B: "x" },
     { A: null, B: "y" },
     { A: 4, B: null },
-  ]);
+  ];
+  const written = rows.flatMap((row, id) => send("u", { id }, row, "id=int32").map(([, value]) => value));
+  expect(written).toEqual(isStrict ? [] : withNulls);
   expect(flaws).toEqual([
     ["absent", "B"],
     ["dropped", "A"],
@@ -109,8 +114,31 @@ test.each([
   ["DECIMAL(6, 3)", { scale: 2, value: "BOI=" }, 12.5],
   ["TIME", 61_000_000, 61_000],
   ["ARRAY<TIMESTAMP>", [1_700_000_000_123, 1_700_000_000_456_000], [1_700_000_000_123, 1_700_000_000_456]],
-])("XD3 without a schema, a %s column reads %j", (type, v, V) => {
-  expect(start(`id INT PRIMARY KEY, v ${type}`).send("c", { id: 1 }, { v })[0]![1]).toEqual({ V });
+])("XD12 without a schema, a %s column of release 0.6.0 still reads %j", (type, v, V) => {
+  expect(start(`id INT PRIMARY KEY, v ${type}`, {}, false).send("c", { id: 1 }, { v })[0]![1]).toEqual({ V });
+});
+
+test.each([
+  ["DECIMAL(6, 2)", "1500", "text", 1500],
+  ["DECIMAL(7, 2)", "1500", "base64(2)", -26467.32],
+  ["DECIMAL(6, 3)", "BOI=", "base64(2)", 12.5],
+  ["DOUBLE", "BOI=", "base64(1)", 125],
+  ["TIME", 34_200_000, "millis", 34_200_000],
+  ["TIME", 34_200_000, "micros", 34_200],
+  ["ARRAY<TIMESTAMP>", [43_286_400_000_000], "micros", [43_286_400_000]],
+  ["TIMESTAMP", 1_000_000, "nanos", 1],
+])("XD3 without a schema, a %s column reads %j only if it is stated to be %s", (type, v, encoding, V) => {
+  const columns = `id INT PRIMARY KEY, v ${type}`;
+  expect(start(columns, { encodings: [["V", encoding]] }).send("c", { id: 1 }, { v })[0]![1]).toEqual({ V });
+  const { send, flaws } = start(columns);
+  expect([send("c", { id: 1 }, { v }), flaws]).toEqual([[], [["unfit", expect.stringContaining("ENCODING = 'V=")]]]);
+});
+
+test("XD3 values that show their encoding need none, and a key that does not stops the query", () => {
+  const { send } = start("id INT PRIMARY KEY, a DECIMAL(6, 2), b DECIMAL(6, 2), c TIMESTAMP, d DATE");
+  const row = { a: "12.50", b: { scale: 2, value: "BOI=" }, c: "1970-01-01T00:00:01", d: 3 };
+  expect(send("c", { id: 1 }, row)[0]![1]).toEqual({ A: 12.5, B: 12.5, C: 1_000, D: 3 });
+  expect(() => start("id TIMESTAMP PRIMARY KEY, v INT").send("c", { id: 1 }, { v: 1 })).toThrow("ENCODING = 'ID=");
 });
 
 test.each([
@@ -174,13 +202,11 @@ test("XD2 the newest event has the columns, and the embedded schemas of all even
     rates: [{ type: "array", items: variable }, [{ scale: 12, value: "AQ==" }]],
     dropped: [time, 1],
   });
-  expect(inferColumns([newest, older], ["id"]).map(({ name, type }) => `${name} ${formatType(type)}`)).toEqual([
-    "ID STRING",
-    "SEEN TIMESTAMP",
-    "TOTAL DECIMAL(41, 3)",
-    "RATES ARRAY<DECIMAL(50, 12)>",
-    "WEIGHT DOUBLE",
-  ]);
+  expect(
+    inferColumns([newest, older], ["id"], Object.keys(newest.members)).map(
+      ({ name, type }) => `${name} ${formatType(type)}`,
+    ),
+  ).toEqual(["ID STRING", "SEEN TIMESTAMP", "TOTAL DECIMAL(41, 3)", "RATES ARRAY<DECIMAL(50, 12)>", "WEIGHT DOUBLE"]);
 });
 
 const { root: STEP } = planOf("id INT PRIMARY KEY, v INT", {
@@ -190,19 +216,20 @@ const { root: STEP } = planOf("id INT PRIMARY KEY, v INT", {
 
 test.each<[Record<string, number>, string | null]>([
   [{ "cdc:unfit": 3, "cdc:unfit_ended": 3, [`${KEYLESS_TOTAL}0`]: 50 }, null],
-  [{ "cdc:unfit": 5, "cdc:unfit_ended": 2 }, "A column is NULL in 3 rows, because the value does not fit"],
-  [{ "cdc:unknown": 1 }, "in 1 row, because the events have only a placeholder"],
+  [{ "cdc:unfit": 5, "cdc:unfit_ended": 2 }, "In 3 rows, a value does not fit"],
+  [{ "cdc:unknown": 1 }, "In 1 row, the events have only a placeholder"],
   [
     { "cdc:extra": 4 },
-    `another column in 4 rows; to add it, run \`CREATE OR REPLACE TABLE T WITH (KAFKA_TOPIC = '${TOPIC}'`,
+    `4 rows, the source has another column; to add it, run \`CREATE OR REPLACE TABLE T WITH (KAFKA_TOPIC = '${TOPIC}'`,
   ],
-  [{ "cdc:uncertain_ms": 51 }, "a large value can be wrong"],
+  [{ "cdc:uncertain_ms": 51 }, null],
+  [{ "cdc:uncertain_ms": 51, "cdc:placeholder_ms": 51 }, "a large value can be wrong"],
   [{ [`${KEYLESS_TOTAL}0`]: 9, [`${KEYLESS_TOTAL}1`]: 51 }, "Events without a key were skipped"],
   [{ [`${OTHER_KEY_TOTAL}1`]: 69 }, "whose key is not (ID), because they precede"],
   [{ [`${OTHER_KEY_TOTAL}0`]: 69, [`${OTHER_KEY_TOTAL}1`]: 70 }, "as after a change of the source's primary key"],
 ])("XD11 after a snapshot at the time 50, the totals %j mean: %s", (totals, expected) => {
-  const notices = differenceNotices(STEP, new Map(Object.entries({ "cdc:reset_ms": 50, ...totals })));
-  expect(notices.map(({ message }) => message)).toEqual(expected === null ? [] : [expect.stringContaining(expected)]);
+  const difference = differenceOf(STEP, new Map(Object.entries({ "cdc:reset_ms": 50, ...totals })));
+  expect(difference?.message ?? null).toEqual(expected && expect.stringContaining(expected));
 });
 
 const captured = (listedAtMs: number, emptyAtMs: Record<string, number>) => {
@@ -217,13 +244,15 @@ test.each<[object, object, string | null]>([
     "connector second lists",
   ],
   [{ problems: ["all captured tables may have wrong rows"] }, {}, "connector first lists"],
-  [{ halt: {} }, captured(0, { "public.items": 0, "public.orders": 61 }), "connector second found public.orders empty"],
+  [{ problems: ["copies of public.orders_old lack rows", "failover is not enabled for the slot"] }, {}, null],
+  [{ halt: {} }, captured(0, { "public.items": 0, "public.orders": 61 }), "second has found public.orders empty"],
   [{ halt: {} }, captured(99, { "public.items": 99, "public.orders": 60 }), null],
+  [captured(60, {}), captured(60, {}), null],
   [captured(61, {}), captured(61, {}), "connector first no longer captures public.orders"],
   [captured(61, {}), captured(61, { "public.orders": 0 }), null],
 ])("XD16 XD17 with a row of the time 60, the connectors %j and %j mean: %s", (first, second, expected) => {
   const healthy = { halt: null, problems: [], topics: ["shop.public.items", TOPIC], captured: null };
   const connectors = Object.entries({ first, second }).map(([name, own]) => ({ ...healthy, name, ...own }));
-  const notices = connectorNotices(STEP, connectors, new Map(Object.entries({ "cdc:fills": 1, "cdc:oldest_ms": 60 })));
-  expect(notices.map(({ message }) => message)).toEqual(expected === null ? [] : [expect.stringContaining(expected)]);
+  const totals = new Map(Object.entries({ "cdc:fills": 1, "cdc:oldest_ms": 60 }));
+  expect(differenceInConnectors(STEP, connectors, totals)).toEqual(expected && expect.stringContaining(expected));
 });

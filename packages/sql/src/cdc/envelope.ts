@@ -4,6 +4,7 @@ import type { AvroSchema, AvroType } from "@vitrine/formats/codecs";
 import { MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import type { Header } from "@vitrine/streams";
 import { formats, StreamsError } from "@vitrine/streams/shared-serdes";
+import { labelsOfFields, type Schema } from "../formats/embedded-schema.ts";
 import { isJsonObject } from "../formats/infer-json.ts";
 import { type RegistryAccess, requireRegistry } from "../formats/registry/connection.ts";
 import { CACHED_MAX, lookUpSchema, type SchemaId } from "../formats/registry/schema-cache.ts";
@@ -24,39 +25,11 @@ export interface Decoded {
   readonly isAvro: boolean;
 }
 
-/** The part of Connect's schema that decides a field's type. */
-interface Schema {
-  readonly type?: string;
-  readonly name?: string | undefined;
-  readonly field?: string;
-  readonly parameters?: { readonly scale?: unknown };
-  readonly items?: Schema;
-  readonly fields?: readonly Schema[];
-}
-
-const LOGICAL_NAME = /^(?:org\.apache\.kafka\.connect\.data|io\.debezium\.(?:time|data))\.(\w+)$/;
-const CONNECT_TYPES = new Map([
-  ["int", "int32"],
-  ["long", "int64"],
-  ["float", "float32"],
-  ["double", "float64"],
-  ["fixed", "bytes"],
-  ["enum", "string"],
-  ["record", "struct"],
-]);
-
 const byField = (labels: readonly Label[]): FieldTypes => new Map(labels.map((label) => [label.field, label]));
-
-function labelOf({ type = "", name = "", parameters, items }: Schema, field: string, dimensions = 0): Label {
-  if (items !== undefined) return labelOf(items, field, dimensions + 1);
-  // Connect's JSON converter has Avro's names for the floats.
-  const plain = CONNECT_TYPES.get(type) ?? type;
-  return { field, name: LOGICAL_NAME.exec(name)?.[1] ?? plain, scale: Number(parameters?.scale ?? 0), dimensions };
-}
 
 function typesOf(schema: Schema, part: Part): FieldTypes {
   const row = part === "key" ? schema : schema.fields?.find(({ field }) => field === "after");
-  return byField((row?.fields ?? []).map((one) => labelOf(one, one.field ?? "")));
+  return byField(labelsOfFields(row));
 }
 
 const withoutNull = (type: AvroType): AvroType =>

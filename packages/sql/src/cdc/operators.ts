@@ -4,12 +4,14 @@ import { addOperator, raiseTotal, TASK_COUNTS } from "@vitrine/streams/embedding
 import type { StepOf } from "../planner/plan.ts";
 import type { BuildContext, Changes } from "../topology/flows.ts";
 import { storeKeySerde } from "../topology/store-serdes.ts";
+import { QueryFailure } from "../values/query-failure.ts";
 import type { Row } from "../values/value.ts";
 import { beginsSnapshot, type ChangeEvent, changeEventOf, numberIn, plainFields } from "./change-event.ts";
 import { keyReader, OtherKeyError, rowReader } from "./columns.ts";
+import { UnstatedEncodingError } from "./encodings.ts";
 import { type Decoded, envelopeDecoder } from "./envelope.ts";
 import { type Entry, type Summary, TableState } from "./table-state.ts";
-import { firstReadTotal, KEYLESS_TOTAL, OTHER_KEY_TOTAL, resetReadTotal, totalsOf } from "./totals.ts";
+import { firstReadTotal, KEYLESS_TOTAL, OTHER_KEY_TOTAL, resetReadTotal, REVISION_TOTAL, totalsOf } from "./totals.ts";
 
 const SWEEP_INTERVAL_MS = 50;
 /** Bounds how long a sweep holds the thread that all queries share. */
@@ -37,7 +39,7 @@ function noteReset(event: ChangeEvent, value: Decoded | null, topicId: string): 
     raiseTotal(resetReadTotal(topicId), 1);
 }
 
-function readEvents({ builder, registry, onProblem, topicIdOf }: BuildContext, step: StepOf<"changes">) {
+function readEvents({ builder, registry, onProblem, topicIdOf, isStrict }: BuildContext, step: StepOf<"changes">) {
   const serdeOf = (part: "key" | "value"): Serde<Decoded> => {
     const decode = envelopeDecoder(registry, part);
     return { serialize: () => null, deserialize: (bytes, { headers }) => decode(bytes, headers) };
@@ -49,7 +51,7 @@ function readEvents({ builder, registry, onProblem, topicIdOf }: BuildContext, s
     value: serdeOf("value"),
     offsetReset: "earliest",
   });
-  const [readKey, keys] = [keyReader(step.key.columns), storeKeySerde(step.key.columns.map(({ type }) => type))];
+  const [readKey, keys] = [keyReader(step), storeKeySerde(step.key.columns.map(({ type }) => type))];
   return addOperator<Decoded | null, Decoded | null, string, ChangeEvent>(
     records,
     `${step.id}-events`,
@@ -64,8 +66,10 @@ function readEvents({ builder, registry, onProblem, topicIdOf }: BuildContext, s
       const sentMs = () => numberIn(value?.members ?? {}, "ts_ms") ?? timestampMs;
       let event: ChangeEvent | null;
       try {
-        event = changeEventOf({ value, headers, timestampMs, partition: at.partition }, keyOf);
+        event = changeEventOf({ value, headers, timestampMs, partition: at.partition }, keyOf, isStrict);
       } catch (error) {
+        // The state cannot hold a row whose key is unknown, so the query waits here for a statement that explains it.
+        if (error instanceof UnstatedEncodingError) throw new QueryFailure(error.message);
         // A count of problems would never end, but a new snapshot makes up for these events.
         if (error instanceof OtherKeyError) raiseTotal(OTHER_KEY_TOTAL + at.partition, sentMs());
         else onProblem({ reason: "unreadable", message: (error as Error).message, at });
@@ -85,9 +89,10 @@ export function applyChangeEvents(context: BuildContext, step: StepOf<"changes">
   const store = Stores.keyValueStore<string, Entry>(`${step.id}-rows`, { key: serdes.string(), value: jsonSerde() });
   const keys = storeKeySerde(step.key.columns.map(({ type }) => type));
   const read = rowReader(step, (flaw, example) => context.onFlaw?.(flaw, example));
-  // Columns can only be appended. The flaws of a row also depend on the newest event.
+  // In release 0.6.0, columns can only be appended. The flaws of a row also depend on the newest event.
   const columnCount = step.key.columns.length + step.values.length;
-  const layout = `${columnCount}${step.columnOrigin === "list" ? "" : "*"}@${step.newestEvent?.sentMs ?? 0}`;
+  const earlierLayout = `${columnCount}${step.columnOrigin === "list" ? "" : "*"}@${step.newestEvent?.sentMs ?? 0}`;
+  const layout = step.revision === undefined ? earlierLayout : `#${step.revision}`;
 
   const supplier = (): Processor<string, ChangeEvent, Row, Row | null> => {
     let state: TableState<Row>;
@@ -109,20 +114,22 @@ export function applyChangeEvents(context: BuildContext, step: StepOf<"changes">
           if (state.summary === published) return;
           published = state.summary;
           for (const [name, total] of totalsOf(published)) raiseTotal(name, total);
+          if (published.layout === layout) raiseTotal(REVISION_TOTAL, step.revision ?? 0);
           if (published.isSweepDue) timer ??= task.schedule(SWEEP_INTERVAL_MS, "WALL_CLOCK_TIME", sweep);
           else {
             timer?.cancel();
             timer = null;
           }
         };
-        if (state.summary.isSweepDue) snapshotRowMs = task.currentSystemTimeMs();
+        if (state.resumesSweep) snapshotRowMs = task.currentSystemTimeMs();
         settle();
       },
       process({ value: event }, task) {
         const nowMs = task.currentSystemTimeMs();
         state.apply(event, nowMs);
-        if (event.order.snapshot !== undefined) snapshotRowMs = nowMs;
-        if (event.op === "truncate" && state.summary.reset === event.order) {
+        if (event.order.snapshot !== undefined || event.isOfRead) snapshotRowMs = nowMs;
+        // The snapshot of another table may still be arriving.
+        else if (event.op === "truncate" && state.summary.isSweepDue && (state.summary.tableCount ?? 1) === 1) {
           snapshotRowMs = 0;
           state.sweep(SWEEP_ENTRIES_MAX, nowMs);
         }

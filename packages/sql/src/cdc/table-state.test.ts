@@ -18,11 +18,13 @@ type Change = { op: "row" | "delete" | "truncate"; lsn: number } & Partial<
 
 interface Trouble {
   readonly addsPartitions?: boolean;
+  /** Each truncate goes to every partition. */
+  readonly copies?: boolean;
   /** The connector sends its last changes again, as after a crash, and may take a snapshot first. */
   readonly repeats?: boolean;
 }
 
-function history(random: Random, { addsPartitions, repeats }: Trouble) {
+function history(random: Random, { addsPartitions, repeats, copies }: Trouble) {
   const pick = (end: number) => randomBelow(random, end);
   const source = new Map<string, Value>();
   const partitions: ChangeEvent[][] = [[], [], [], []];
@@ -35,7 +37,11 @@ function history(random: Random, { addsPartitions, repeats }: Trouble) {
     const fields = { ...value, ...(lacksLarge && { large: null }) };
     const row = { key, isMove, fields, isTyped: true, unsent: lacksLarge ? ["large"] : [] };
     if (!isSnapshot && !committedMs.has(own)) committedMs.set(own, sentMs);
-    partitions[partition]!.push({ op, order, timestampMs: isSnapshot ? sentMs : committedMs.get(own)!, ...row });
+    const timestampMs = isSnapshot ? sentMs : committedMs.get(own)!;
+    if (op !== "truncate" || !copies) partitions[partition]!.push({ op, order, timestampMs, ...row });
+    else
+      for (const [at, events] of partitions.slice(0, partitionCount).entries())
+        events.push({ op, order: { ...order, partition: at }, timestampMs, isCopy: true });
     if (op === "delete" && pick(2) === 0)
       partitions[partition]!.push({
         op: "tombstone",
@@ -120,7 +126,7 @@ function applyAll(partitions: ChangeEvent[][], random: Random) {
 test("XD6 XD7 XD8 XD9 the rows equal the source's, however the partitions are interleaved", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seededRandom(seed);
-    const { source, partitions } = history(random, {});
+    const { source, partitions } = history(random, { copies: seed % 2 === 0 });
     const { rows, state } = applyAll(partitions, random);
     expect(rows, `seed ${seed}`).toEqual(source);
     const [had, ended] = state.summary.flawed.unknown ?? [0, 0];
@@ -134,7 +140,7 @@ test.for<Trouble>([{ addsPartitions: true }, { repeats: true }])(
     let exact = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
       const random = seededRandom(seed);
-      const { source, partitions } = history(random, trouble);
+      const { source, partitions } = history(random, { ...trouble, copies: seed % 2 === 0 });
       const { rows, state } = applyAll(partitions, random);
       const unknown = [...rows].filter(([, row]) => (row as Value).large === (UNKNOWN as unknown)).map(([key]) => key);
       const [had, ended] = state.summary.flawed.unknown ?? [0, 0];
@@ -153,6 +159,68 @@ test.for<Trouble>([{ addsPartitions: true }, { repeats: true }])(
   },
 );
 
+/** Several tables with their own keys in one topic, from a connector that sends each truncate to all partitions. */
+function sharedHistory(random: Random) {
+  const pick = (end: number) => randomBelow(random, end);
+  const source = new Map<string, Value>();
+  const partitions: ChangeEvent[][] = [[], [], []];
+  let [lsn, sentMs] = [0, 1];
+  const keysOf = (table: string) => [...source.keys()].filter((key) => key.startsWith(table));
+  const located = (partition: number, table: string, more = {}) => {
+    // Transactions overlap, so positions do not ascend.
+    const order = { partition, sentMs: (sentMs += pick(4) === 0 ? 1 : 0), lsn: ++lsn - pick(9), table, ...more };
+    return { order, timestampMs: sentMs };
+  };
+  const send = (key: string, more = {}) => {
+    const [partition, fields] = [Number(key[1]) % 3, source.get(key)];
+    const event = { ...located(partition, key[0]!, more), key, isMove: false };
+    partitions[partition]!.push(
+      fields ? { ...event, op: "row", fields, isTyped: true, unsent: [] } : { ...event, op: "delete" },
+    );
+  };
+  for (let step = 0; step < 60; step++) {
+    const [table, kind] = ["abc"[pick(3)]!, pick(12)];
+    const key = table + String(pick(KEYS));
+    if (kind < 3) {
+      for (const lost of keysOf(table)) if (kind === 0 || pick(2) === 0) source.delete(lost);
+      const { order, timestampMs } = located(0, table);
+      for (const [partition, events] of partitions.entries())
+        events.push({ op: "truncate", isCopy: true, order: { ...order, partition }, timestampMs });
+      const snapshot = kind === 1 ? { snapshot: String(step) } : {};
+      for (const kept of keysOf(table)) send(kept, snapshot);
+    } else {
+      if (kind === 3) source.delete(key);
+      else source.set(key, { small: step, large: step });
+      send(key);
+    }
+  }
+  return { source, partitions };
+}
+
+test("XD8 XD24 a truncate in every partition and a snapshot remove only their own table's earlier rows", () => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const random = seededRandom(seed);
+    const { source, partitions } = sharedHistory(random);
+    const { rows, state } = applyAll(partitions, random);
+    expect([rows, state.summary.overwritten], `seed ${seed}`).toEqual([source, undefined]);
+  }
+});
+
+test("XD25 a row that another table's has replaced is reported until its own table is reset", () => {
+  const state = openTable().start();
+  let sentMs = 0;
+  const isReportedAfter = (op: "row" | "delete" | "truncate", table: string) => {
+    const order = { partition: 0, sentMs: ++sentMs, lsn: null, table };
+    state.apply({ op, order, timestampMs: sentMs, key: "1", isMove: false, fields: {}, isTyped: true, unsent: [] }, 1);
+    return readTotals(new Map(totalsOf(state.summary))).hasOverwrittenRows;
+  };
+  expect([isReportedAfter("row", "a"), isReportedAfter("delete", "a"), isReportedAfter("row", "b")]).not.toContain(
+    true,
+  );
+  expect([isReportedAfter("row", "a"), isReportedAfter("truncate", "a")]).toEqual([true, true]);
+  expect([isReportedAfter("truncate", "b"), isReportedAfter("row", "b")]).toEqual([false, false]);
+});
+
 test("XD17 the totals have a time before which no row was sent, and none for an empty table", () => {
   for (let seed = 1; seed <= SEEDS / 4; seed++) {
     const random = seededRandom(seed);
@@ -162,6 +230,17 @@ test("XD17 the totals have a time before which no row was sent, and none for an 
     const bound = Math.max(Math.min(...sentMs), state.summary.reset?.sentMs ?? 0);
     expect([oldestRowMs <= bound, oldestRowMs === Infinity], `seed ${seed}`).toEqual([true, rows.size === 0]);
   }
+});
+
+test("XD17 a row that arrives before a truncate's sweep is the oldest after it", () => {
+  const state = openTable().start();
+  const at = (sentMs: number) => ({ order: { partition: 0, sentMs, lsn: null, table: "a" }, timestampMs: sentMs });
+  const row = { op: "row", isMove: false, fields: {}, isTyped: true, unsent: [] } as const;
+  state.apply({ ...row, ...at(1), key: "1" }, 1);
+  state.apply({ op: "truncate", isCopy: true, ...at(2) }, 1);
+  state.apply({ ...row, ...at(9), key: "2" }, 1);
+  state.sweep(9, 1);
+  expect(readTotals(new Map(totalsOf(state.summary))).oldestRowMs).toBe(9);
 });
 
 test("XD19 if the events pass the check of REBUILD, they give the source's rows in another order too", () => {

@@ -1,5 +1,7 @@
 /** Rejects the parts of a valid query that would not compute what its author expects (XP45). */
 import { ownValue } from "@vitrine/core";
+import type { Catalog } from "../catalog/definitions.ts";
+import { rejectMisreadEvents } from "../cdc/raw-events.ts";
 import { SqlError } from "../language/errors.ts";
 import { comparedOperands, type Expression, findNodes } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
@@ -21,7 +23,12 @@ const TIME_COLUMNS = new Set(["ROWTIME", ...WINDOW_BOUNDS]);
 const STRFTIME: Readonly<Record<string, string>> = { Y: "yyyy", y: "yy", m: "MM", d: "dd", H: "HH", M: "mm", S: "ss" };
 
 /** With `retainsRows`, the result is a table that the query updates only when records arrive. */
-export function rejectMistakes(query: Query, { retainsRows }: { readonly retainsRows: boolean }): void {
+export function rejectMistakes(
+  query: Query,
+  catalog: Catalog,
+  { retainsRows }: { readonly retainsRows: boolean },
+): void {
+  rejectMisreadEvents(query, catalog);
   const checks = [swappedPattern, otherEpochUnit, wrongDatePattern, ...(retainsRows ? [clockCondition] : [])];
   for (const node of writtenNodesOf(query))
     for (const check of checks) {

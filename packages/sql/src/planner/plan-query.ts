@@ -111,7 +111,7 @@ export function planQuery(query: Query, catalog: Catalog, isPersistent: boolean)
     ({ stage, selected: computed } = planTableFunctions(scope, stage, computed));
     if (query.partitionBy.length > 0) stage = planPartitionBy(query, stage, partitionBy);
   }
-  if (scope.semantics.isStrict) rejectMistakes(query, { retainsRows: stage.produces === "TABLE" });
+  if (scope.semantics.isStrict) rejectMistakes(query, catalog, { retainsRows: stage.produces === "TABLE" });
   return { scope, stage, columns: selected.map((column, index) => ({ ...column, computed: computed[index]! })) };
 }
 

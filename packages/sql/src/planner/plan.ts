@@ -63,7 +63,15 @@ export type Step = StepOutput &
         /** Set if the topic had lost its first events when the table was created (XD11). */
         readonly lostEventsAtMs?: number;
         /** The newest event when the statement ran, with the fields of its row (XD10). */
-        readonly newestEvent?: { readonly sentMs: number; readonly fields: readonly string[] };
+        readonly newestEvent?: {
+          readonly sentMs: number;
+          readonly fields: readonly string[];
+          readonly isFromVitrine?: true;
+        };
+        /** By column, for events without a schema (XD3). */
+        readonly encodings?: readonly (readonly [column: string, encoding: string])[];
+        /** How often the step was changed. Each time, all rows are written again (XD4). Only with `isStrict`. */
+        readonly revision?: number;
         /** The `schema.table` that the events name (XD17). */
         readonly sourceTable?: string;
       }

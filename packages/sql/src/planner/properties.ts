@@ -23,6 +23,7 @@ const ALLOWED = {
   "CREATE TABLE with an ENVELOPE": [
     "KAFKA_TOPIC",
     "ENVELOPE",
+    "ENCODING",
     "PARTITIONS",
     "REPLICAS",
     "FORMAT",

@@ -32,7 +32,7 @@ export interface PullPlan extends SelectPlan {
 }
 
 export function planPull(query: Query, catalog: Catalog): PullPlan {
-  rejectMistakes(query, { retainsRows: false });
+  rejectMistakes(query, catalog, { retainsRows: false });
   const { plan } = preferringWideSums(query, catalog, (chosen) => new Planner(chosen).plan(query, null));
   const selects = selectsOf(plan);
   const steps = selects.flatMap((select) => select.steps);

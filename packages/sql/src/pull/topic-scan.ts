@@ -211,7 +211,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
   // The columns of an undeclared topic are whatever some of its records have.
   const missingColumns = context.inferred.has(source.name) || isTable ? undefined : context.missingColumns;
   const flaws = isTable ? new RowFlaws() : undefined;
-  const rows = sourceRows(source, columns, context.registry, onProblem, missingColumns, flaws);
+  const rows = sourceRows(source, columns, context.registry, missingColumns, flaws);
   const { rowOf, ...serdes } = withEpochUnitChecks(rows, source, columns);
   const timestampOf = serdes.timestampOf && (flaws?.tolerantTimes(serdes.timestampOf) ?? serdes.timestampOf);
   const readerOf = <Data>(serde: Serde<Data>, isKey: boolean) =>

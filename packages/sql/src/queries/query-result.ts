@@ -31,9 +31,6 @@ export interface Notice {
     | "rebuilding"
     | "dates_as_text"
     | "missing_column"
-    | "differs_from_source"
-    | "change_events"
-    | "placeholder"
     | "upstream"
     | "stale"
     | "error";
@@ -45,7 +42,7 @@ export interface Notice {
 
 export interface UpstreamNotice {
   readonly notice: Notice;
-  /** The reasons behind it, with their counts if they have any, such as `late=12, placeholder`. */
+  /** The reasons behind it, with their counts if they have any, such as `late=12, missing_column`. */
   readonly summary: string;
 }
 
@@ -70,9 +67,6 @@ export function isDoubt({ reason }: Pick<Notice, "reason">): boolean {
     "misplaced_key",
     "expired_windows",
     "missing_column",
-    "differs_from_source",
-    "change_events",
-    "placeholder",
     "upstream",
     "stale",
   ].includes(reason);

@@ -5,7 +5,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
-import { createAgain, NEW_SNAPSHOT } from "../cdc/notices.ts";
+import { createAgain, NEW_SNAPSHOT } from "../cdc/differences.ts";
 import { readTotals } from "../cdc/totals.ts";
 import { formatName } from "../language/names.ts";
 import type { StepOf } from "../planner/plan.ts";

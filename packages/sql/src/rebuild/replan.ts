@@ -10,6 +10,7 @@ import { hasVariables } from "../language/variables.ts";
 import { adviceFor } from "../planner/advice.ts";
 import { collectorOf, withCollectLimits } from "../planner/collect-limits.ts";
 import { withGatheredKeys } from "../planner/moved-keys.ts";
+import { withCurrentRules } from "../planner/plan-version.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
 import { sourcesOf, stepsOf } from "../planner/sources.ts";
 import { checkRebuild, widenedTo } from "../planner/upgrade.ts";
@@ -18,6 +19,7 @@ import { planWidestSink } from "../planner/wide-sinks.ts";
 import { accessOfPlan, requireAccess } from "../server/authorization.ts";
 import { collectLimitsOf, parseAsWritten } from "../server/parse-in.ts";
 import { planningCatalog } from "../server/planning-catalog.ts";
+import { parseReplacement, planChangeTable } from "../server/prepare-change-table.ts";
 import { defineQuery } from "../server/prepare-create.ts";
 import { planSettingsOf } from "../server/properties.ts";
 import { createApplication } from "../server/query-application.ts";
@@ -45,7 +47,11 @@ export async function replan(
     if (select !== null)
       throw new SqlError(`${formatName(old.plan.sink.name)} has an ENVELOPE instead of a query; remove AS SELECT`, at);
     requireAccess(context.session.caller, accessOfPlan(old.plan), at);
-    return { sql: query.sql, definition: withKeptPlan(old, context) };
+    if (old.plan.isStrict) return { sql: query.sql, definition: withKeptPlan(old, context) };
+    const replacement = parseReplacement(old.plan.root, context);
+    const statement = { ...replacement, name: { ...replacement.name, at } };
+    const { plan } = await planChangeTable(statement, context.state.sources.get(old.plan.sink.name), context, true);
+    return { sql: query.sql, definition: withKeptPlan({ ...old, plan: withCurrentRules(plan, old.plan) }, context) };
   }
   const purpose = isTarget ? "rebuild" : "rebuild of dependent";
   const tokens = tokenize(query.sql);
@@ -77,10 +83,10 @@ export async function replan(
       checkRebuild(widens ? widenedTo(sink, next.sink) : sink, next.sink, at),
     );
   // A result keeps its types if it can, for the sake of its readers.
-  const { plan, catalog } = validResults([false], planWith).next().value ?? planWith(true);
+  const { plan } = validResults([false], planWith).next().value ?? planWith(true);
   // The plan keeps the rules of the old one, because the readers of its results depend on them.
   const kept = old.advice?.filter(({ reason }) => reason === "earlier_release") ?? [];
-  const advice = [...adviceFor(statement.query, catalog), ...kept];
+  const advice = [...adviceFor(statement.query), ...kept];
   const next: PersistentPlan = { ...plan, ...(lateTopic && { version: 2, lateTopic }) };
   requireAccess(context.session.caller, accessOfPlan(next), at);
   return { sql, definition: defineQuery({ ...old, plan: next, advice }, query, statement, context) };

@@ -6,12 +6,24 @@ import { hasVariables } from "../language/variables.ts";
 import type { Notice } from "../queries/query-result.ts";
 
 /** Release 0.6.0 has stored these with its queries. Their fixes no longer apply. */
-const RETIRED_REASONS = new Set(["nonstandard", "swapped_arguments", "epoch_unit", "missing_year", "never_expires"]);
+const RETIRED_REASONS = new Set([
+  "nonstandard",
+  "swapped_arguments",
+  "epoch_unit",
+  "missing_year",
+  "never_expires",
+  "change_events",
+]);
 
 type Query = Pick<StoredQuery, "definition" | "sql">;
 
 export function earlierSemanticsWarning({ definition: { id, plan, createsSink }, sql }: Query): string | null {
-  if (plan.isStrict || plan.root.kind === "changes") return null;
+  if (plan.isStrict) return null;
+  if (plan.root.kind === "changes")
+    return (
+      "This table has an earlier release's rules: it keeps its columns, has NULL for values that it cannot read, and " +
+      `takes all events for those of one source table. Once every SQL server is upgraded, run \`REBUILD ${formatName(plan.sink.name)};\`.`
+    );
   const rules = plan.isStandard ? "groups, casts and rounding" : "NULL, groups, casts and functions";
   // The values of variables are not stored, so such a statement cannot be planned again.
   const select = hasVariables(tokenize(sql)) ? " AS SELECT ..." : "";

@@ -1,28 +1,36 @@
-/** Validates CREATE TABLE with an ENVELOPE, and plans the query that fills the table (XD2, XD4). */
-import { errorMessageOf } from "@vitrine/core";
-import { Backoff, type LogRecord, upgradeObstacle } from "@vitrine/kafka-client";
-import { StreamsError } from "@vitrine/streams";
+/** Validates CREATE TABLE with an ENVELOPE, and plans the query that fills the table (XD2 to XD4). */
+import { isDeepStrictEqual } from "node:util";
+import { Backoff, upgradeObstacle } from "@vitrine/kafka-client";
 import type { StoredSource } from "../catalog/catalog-state.ts";
-import type { Column, Format, SourceDefinition } from "../catalog/definitions.ts";
-import { NOT_AN_EVENT, numberIn, sourceText } from "../cdc/change-event.ts";
-import { inferColumns } from "../cdc/columns.ts";
-import { type Decoded, envelopeDecoder, type Members } from "../cdc/envelope.ts";
-import { differenceNotices } from "../cdc/notices.ts";
+import type { Column, SourceDefinition } from "../catalog/definitions.ts";
+import { plainFields } from "../cdc/change-event.ts";
+import { createAgain, differenceOf, replacementOf } from "../cdc/differences.ts";
+import { decoded, ENCODINGS_HELP, isEncodingOf, statedDecoding, UnstatedEncodingError } from "../cdc/encodings.ts";
+import { isPlaceholder } from "../cdc/field-values.ts";
 import { matchNames } from "../formats/field-names.ts";
-import { isJsonObject } from "../formats/infer-json.ts";
-import { readingForCaller } from "../formats/registry/record-schema.ts";
-import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { type Position, SqlError } from "../language/errors.ts";
+import { START } from "../language/lexer.ts";
 import { formatName } from "../language/names.ts";
 import type { ColumnDeclaration, StatementOf } from "../language/statement.ts";
+import type { Field } from "../language/types.ts";
 import { defineSource } from "../planner/define-source.ts";
 import type { TopicSettings } from "../planner/layout.ts";
+import { CURRENT_SEMANTICS } from "../planner/node-rules.ts";
 import type { PersistentPlan, StepOf } from "../planner/plan.ts";
 import { Properties } from "../planner/properties.ts";
-import { columnsOf } from "../planner/sources.ts";
+import { columnsOf, stepsOf } from "../planner/sources.ts";
 import { checkReplacement } from "../planner/upgrade.ts";
+import { canWiden } from "../planner/wider-types.ts";
 import { accessTo, requireAccess } from "./authorization.ts";
-import { sampleOf } from "./plan-select.ts";
+import {
+  eventsDefinition,
+  factsOf,
+  keyNamesOf,
+  sampledColumns,
+  type SampledEvent,
+  sampleEvents,
+} from "./change-samples.ts";
+import { parseAsWritten } from "./parse-in.ts";
 import { planSettingsOf } from "./properties.ts";
 import type { StatementContext } from "./statement-context.ts";
 import { offsetRangesOf } from "./topic-offsets.ts";
@@ -30,91 +38,100 @@ import { checkWritable, lookUpTopic } from "./topics.ts";
 
 type Create = StatementOf<"create">;
 
-interface SampledEvent {
-  readonly key: Decoded | null;
-  readonly value: Decoded;
-  readonly row: Members;
-  readonly sentMs: number;
-}
-
 const FIRST_EVENT_MS = 3_000;
 const FORMAT_PROPERTIES = ["FORMAT", "KEY_FORMAT", "VALUE_FORMAT"];
 
 export const hasEnvelope = ({ properties }: Create): boolean => properties.some(({ name }) => name === "ENVELOPE");
 
-function eventsDefinition(topic: string, isKeyAvro: boolean, isValueAvro: boolean): SourceDefinition {
-  const formatOf = (isAvro: boolean): Format => ({ name: isAvro ? "AVRO" : "JSON", isWrapped: true });
-  const columns: Column[] = [{ name: "ROWKEY", type: { kind: "BYTES" }, role: "key" }];
-  const formats = { keyFormat: formatOf(isKeyAvro), valueFormat: formatOf(isValueAvro) };
-  return { name: topic, kind: "STREAM", isReadOnly: true, topic, columns, ...formats, window: null, timestamp: null };
+/** The statement that plans the table again. Its own may have had variables, whose values are not stored. */
+export function parseReplacement(step: StepOf<"changes">, context: StatementContext): Create {
+  return parseAsWritten({ text: replacementOf(step, step.columnOrigin === "list"), at: START }, context) as Create;
 }
 
-/** Those with a row, newest first. */
-async function sampleEvents(topic: string, context: StatementContext, at: Position): Promise<SampledEvent[]> {
-  const records = await sampleOf(topic, context);
-  const registry = readingForCaller(context.host.registry, context.session.caller);
-  await prefetchSchemas(registry, eventsDefinition(topic, true, true), records);
-  const [readKey, readValue] = [envelopeDecoder(registry, "key"), envelopeDecoder(registry, "value")];
-  let problem: string | null = null;
-  const eventsIn = ({ key, value: bytes, headers, timestampMs }: LogRecord): SampledEvent[] => {
-    try {
-      const value = bytes && readValue(bytes, headers);
-      if (!value?.members) return [];
-      if (typeof value.members["op"] !== "string") problem = NOT_AN_EVENT;
-      const row = value.members["after"] ?? value.members["before"];
-      const sentMs = numberIn(value.members, "ts_ms") ?? timestampMs;
-      return isJsonObject(row) ? [{ key: key && readKey(key, headers), value, row: row as Members, sentMs }] : [];
-    } catch (error) {
-      if (error instanceof StreamsError) throw error;
-      problem = errorMessageOf(error);
-      return [];
-    }
-  };
-  const events = records.toReversed().flatMap(eventsIn);
-  if (events.length === 0 && problem !== null)
-    throw new SqlError(`topic ${topic} has no change events, because ${String(problem)}; remove ENVELOPE`, at);
-  const lsnOf = ({ value }: SampledEvent) => numberIn((value.members!["source"] ?? {}) as Members, "lsn") ?? 0;
-  return events.sort((first, second) => second.sentMs - first.sentMs || lsnOf(second) - lsnOf(first));
-}
-
-/** What the plan retains of the newest event. Without one, a replacement keeps what it has. */
-function factsOf([event]: readonly SampledEvent[], replaced: StepOf<"changes"> | null) {
-  let { newestEvent, sourceTable }: Partial<StepOf<"changes">> = replaced ?? {};
-  if (event !== undefined) {
-    const [schema, table] = [sourceText(event.value, "schema"), sourceText(event.value, "table")];
-    newestEvent = { sentMs: event.sentMs, fields: Object.keys({ ...event.row, ...event.key?.members }) };
-    sourceTable = schema && table ? `${schema}.${table}` : undefined;
-  }
-  return { ...(newestEvent && { newestEvent }), ...(sourceTable !== undefined && { sourceTable }) };
-}
-
-function keyNamesOf(events: readonly SampledEvent[], topic: string, at: Position): string[] {
-  const key = events.find((event) => event.key?.members)?.key?.members;
-  if (key) return Object.keys(key);
-  throw new SqlError(
-    `the events of topic ${topic} have no key; give the source table a primary key, or set the connector's ` +
-      "message.key.columns, and take a new snapshot",
-    at,
+/** The names of the table's columns that persistent queries read. */
+function columnsInUse(table: string, { state }: StatementContext): Set<string> {
+  const steps = state.queriesThatRead(table).flatMap(({ definition }) => stepsOf(definition.plan.root));
+  return new Set(
+    steps.flatMap((step) =>
+      step.kind === "source" && step.source.name === table
+        ? step.columns.flatMap((at) => (typeof at === "number" ? step.source.columns[at]!.name : []))
+        : [],
+    ),
   );
 }
 
-/** A replacement keeps the columns that it has, and appends the new ones. */
-function inferredColumns(events: readonly SampledEvent[], old: readonly Column[], at: Position): ColumnDeclaration[] {
-  const keyed = events.find(({ key }) => key?.members)?.key;
-  const rows = events.map(({ row, key, value }) => ({
-    members: { ...row, ...key?.members },
-    types: new Map([...(value.types ?? []), ...(key?.types ?? [])]),
-  }));
-  const keyNames = Object.keys(keyed?.members ?? {});
-  const all = rows.length === 0 ? [] : inferColumns(rows, keyNames);
-  const matches = matchNames(all, keyNames);
-  const keys = keyNames.map((_, index) => all[matches.indexOf(index)]!);
-  const added = [...keys, ...all.filter((field) => !keys.includes(field))]
-    .filter(({ name }) => old.every((column) => column.name !== name))
-    .map((field) => ({ ...field, role: keys.includes(field) ? "key" : "value" }));
-  return [...old, ...added].map(({ name, type, role }) => {
+/**
+ * A replacement appends the new columns. It also widens columns, and omits those that the source has dropped, unless
+ * they are `inUse`. That is null for a plan of release 0.6.0, which does neither.
+ */
+function inferredColumns(
+  sampled: readonly Column[],
+  old: SourceDefinition | undefined,
+  inUse: ReadonlySet<string> | null,
+  at: Position,
+): ColumnDeclaration[] {
+  const kept = (old?.columns ?? []).flatMap((column) => {
+    if (inUse === null || column.role === "key" || sampled.length === 0) return column;
+    const type = sampled.find(({ name }) => name === column.name)?.type;
+    if (type === undefined) return inUse.has(column.name) ? column : [];
+    return canWiden(column.type, type, old!.valueFormat) ? { ...column, type } : column;
+  });
+  const added = sampled.filter(({ name }) => kept.every((column) => column.name !== name));
+  return [...kept, ...added].map(({ name, type, role }) => {
     return { name, written: name, type, at, constraint: role === "key" ? "PRIMARY KEY" : null };
   });
+}
+
+/** The query writes all rows again, so only the key and the readers of a column limit what can change (XD4). */
+function checkNewColumns(old: SourceDefinition, next: SourceDefinition, inUse: ReadonlySet<string>, at: Position) {
+  checkReplacement({ ...old, columns: columnsOf(old, "key") }, next, at);
+  for (const { name, type } of old.columns.filter((column) => inUse.has(column.name))) {
+    const column = next.columns.find((other) => other.name === name);
+    if (column === undefined || !canWiden(type, column.type, old.valueFormat))
+      throw new SqlError(
+        `column ${formatName(name)} cannot be ${column === undefined ? "removed" : "given that type"}, because a ` +
+          "persistent query reads it; first REBUILD that query without the column, or drop it",
+        at,
+      );
+  }
+}
+
+/** `'opens=millis, total=base64(2)'`. */
+function encodingsOf(properties: Properties, columns: readonly Field[]): [column: string, encoding: string][] {
+  return (properties.text("ENCODING")?.split(",") ?? []).map((entry) => {
+    const [, written = "", encoding = ""] = /^\s*`?(.+?)`?\s*=\s*(\S+)\s*$/.exec(entry) ?? [];
+    const column = columns[matchNames(columns, [written]).indexOf(0)];
+    if (column === undefined)
+      throw properties.invalid("ENCODING", "list the table's columns with their encodings, as in 'a=micros, b=text'");
+    if (!isEncodingOf(column.type, encoding.toLowerCase())) throw properties.invalid("ENCODING", ENCODINGS_HELP);
+    return [column.name, encoding.toLowerCase()];
+  });
+}
+
+/** Rejects a table whose query would fail at the events that the topic already has (XD3). */
+function checkReadable(step: StepOf<"changes">, events: readonly SampledEvent[], at: Position): void {
+  const [columns, encodings] = [[...step.key.columns, ...step.values], new Map(step.encodings)];
+  const untyped = events.filter(({ value }) => value.types === null).map(({ row }) => plainFields(row, null));
+  if (step.columnOrigin === "values")
+    throw new SqlError(
+      `the events of topic ${step.input.source.topic} have no schema, so their decimals and times cannot be ` +
+        "recognized; list the table's columns, or set the converters' schemas.enable=true",
+      at,
+    );
+  for (const fields of untyped) {
+    const values = Object.values(fields);
+    for (const [index, match] of matchNames(columns, Object.keys(fields)).entries()) {
+      const [column, value = null] = [columns[index]!, values[match]];
+      try {
+        if (!isPlaceholder(value)) decoded(value, column.type, statedDecoding(column, encodings.get(column.name)));
+      } catch (error) {
+        throw error instanceof UnstatedEncodingError ? new SqlError(error.message, at) : error;
+      }
+    }
+  }
+  const lacking = columns[matchNames(columns, step.newestEvent?.fields ?? []).indexOf(-1)];
+  if (step.columnOrigin === "list" && events.length > 0 && lacking !== undefined)
+    throw new SqlError(`the newest event has no field for column ${formatName(lacking.name)}; remove or rename it`, at);
 }
 
 /** Without a PRIMARY KEY in the list, it is that of the events. */
@@ -145,10 +162,12 @@ function replacedStep({ name }: Create, topic: string, { state }: StatementConte
   );
 }
 
+/** A replacement has the rules of the plan that it continues, unless `isRebuild` (XD12). */
 export async function planChangeTable(
   statement: Create,
   existing: StoredSource | undefined,
   context: StatementContext,
+  isRebuild = false,
 ): Promise<{ plan: PersistentPlan; topicSettings: TopicSettings; warnings: string[] }> {
   const { name, at } = statement.name;
   const { caller } = context.session;
@@ -166,6 +185,17 @@ export async function planChangeTable(
   if (info === null)
     throw properties.error("KAFKA_TOPIC", `topic ${topic} does not exist; wait until the connector has sent a row`);
   const replaced = replacedStep(statement, topic, context);
+  const hasEarlierRules = replaced !== null && existing?.plan?.isStrict !== true;
+  const newRulesObstacle =
+    hasEarlierRules && !isRebuild
+      ? `an earlier release created the table; ${createAgain(name)}`
+      : replaced === null || hasEarlierRules
+        ? await upgradeObstacle(context.host.engine, "plan 5")
+        : null;
+  const isStrict = newRulesObstacle === null;
+  if (!isStrict && properties.has("ENCODING"))
+    throw properties.error("ENCODING", `ENCODING is not available: ${newRulesObstacle}`);
+  const inUse = isStrict && !hasEarlierRules ? columnsInUse(name, context) : null;
   const isInferred = statement.columns.length === 0;
   let events = await sampleEvents(topic, context, at);
   // A connector creates the topic a moment before it writes the first row.
@@ -176,7 +206,7 @@ export async function planChangeTable(
     throw new SqlError(`topic ${topic} has no row to infer columns from; wait for one, or declare the columns`, at);
   const keyNames = events.length === 0 ? null : keyNamesOf(events, topic, at);
   const columns = isInferred
-    ? inferredColumns(events, existing?.definition.columns ?? [], at)
+    ? inferredColumns(sampledColumns(events), existing?.definition, inUse, at)
     : declaredColumns(statement, keyNames);
 
   const ownTopic = existing?.definition.topic ?? (planSettingsOf(context.properties).topicPrefix ?? "") + name;
@@ -186,7 +216,9 @@ export async function planChangeTable(
     { name: "FORMAT", value: "JSON", at },
   ];
   const { source: sink, topicSettings } = defineSource({ ...statement, isSource: false, columns, properties: own });
-  if (existing !== undefined) checkReplacement(existing.definition, sink, at);
+  if (existing !== undefined && inUse === null) checkReplacement(existing.definition, sink, at);
+  else if (existing !== undefined) checkNewColumns(existing.definition, sink, inUse!, at);
+  const encodings = encodingsOf(properties, sink.columns);
   checkWritable(ownTopic, at);
   const source = eventsDefinition(topic, events[0]?.key?.isAvro === true, events[0]?.value.isAvro === true);
   requireAccess(caller, [...accessTo(source, "READ"), ...accessTo(sink, "WRITE")], at);
@@ -197,7 +229,7 @@ export async function planChangeTable(
   const fieldsOf = (role: Column["role"]) => columnsOf(sink, role).map(({ name: own, type }) => ({ name: own, type }));
   const isUntyped = events[0]?.value.types === null || replaced?.columnOrigin === "values";
   const noKey = { columns: [], format: { name: "NONE", isWrapped: false }, window: null } as const;
-  const root: StepOf<"changes"> = {
+  const step: StepOf<"changes"> = {
     id: "changes",
     kind: "changes",
     produces: "TABLE",
@@ -207,16 +239,21 @@ export async function planChangeTable(
     values: fieldsOf("value"),
     columnOrigin: isInferred ? (isUntyped ? "values" : "schema") : "list",
     ...(lostEventsAtMs !== undefined && { lostEventsAtMs }),
-    ...factsOf(events, replaced),
+    ...factsOf(events, replaced, isStrict),
+    ...(encodings.length > 0 && { encodings }),
     input: { id: "source", kind: "source", produces: "STREAM", key: noKey, rowTypes: [], source, columns: [] },
   };
-  const warnings = replaced === null ? differenceNotices(root).map(({ message }) => message) : [];
+  if (isStrict) checkReadable(step, events, at);
+  const { revision = 0, ...before } = replaced ?? step;
+  const root = isStrict ? { ...step, revision: isDeepStrictEqual(before, step) ? revision : revision + 1 } : step;
+  const warnings = replaced === null ? [differenceOf(root)?.message ?? []].flat() : [];
   if (isInferred && events.length === 0)
     warnings.push(
       `Topic ${topic} no longer has an event to infer columns from, so no column was added. Repeat the statement ` +
         "after the next change of a row, or list all columns in it.",
     );
-  return { plan: { version: 1, root, sink }, topicSettings: { ...topicSettings, inheritsFrom: topic }, warnings };
+  const plan: PersistentPlan = isStrict ? { version: 5, ...CURRENT_SEMANTICS, root, sink } : { version: 1, root, sink };
+  return { plan, topicSettings: { ...topicSettings, inheritsFrom: topic }, warnings };
 }
 
 /** The query removes only rows that it has written, so any others would stay in the table. */

@@ -1,8 +1,9 @@
 /** Validates CREATE, ALTER and INSERT INTO ... SELECT. */
+import { upgradeObstacle } from "@vitrine/kafka-client";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
-import { afterColumnAdvice } from "../cdc/advice.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
+import { rejectTableOfEvents } from "../cdc/raw-events.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
@@ -70,9 +71,7 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   if (context.state.queryThatCreated(statement.name.name) !== undefined)
     throw new SqlError(`a query writes ${formatName(statement.name.name)}; use CREATE OR REPLACE ... AS SELECT`, at);
   requireWriter(caller, at);
-  const settings = planSettingsOf(context.properties);
-  const inferred = await readSchemas(columnsToInfer(statement, settings), context, at);
-  const { source, topicSettings } = defineSource(statement, inferred, settings);
+  const { source, topicSettings } = await declaredSource(statement, existing?.definition, context);
   // A producer may declare a stream for INSERT, without the permission to read it.
   if (!caller.permissions.allows("WRITE", "TOPIC", source.topic))
     requireAccess(caller, [["READ", "TOPIC", source.topic]], at);
@@ -80,6 +79,7 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
   // A script that has declared the source before must still run.
   const mistake = existing === undefined ? mistakeInParsedPattern(source.timestamp?.format ?? "") : null;
   if (mistake !== null) throw new SqlError(mistake, at);
+  if (existing === undefined) rejectTableOfEvents(source, at);
   checkHasRegistry(source, context);
   const newTopic = await planTopic(context, source.topic, topicSettings, at);
   // Reading needs no registered schema, so a caller that may not register one can still declare the source.
@@ -89,11 +89,26 @@ export async function prepareCreate(statement: StatementOf<"create">, context: S
     ...source.valueFormat,
     ...(source.valueFormat.name === "JSON" && { readsTypeHeader: true as const }),
   };
-  const warnings = [
-    ...afterColumnAdvice(source),
-    ...(existing === undefined ? [] : narrowerReaders(existing.definition, source, context)),
-  ];
+  const warnings = existing === undefined ? [] : narrowerReaders(existing.definition, source, context);
   return { change: { kind: "create", source: { ...source, valueFormat } }, newTopic, registered, warnings };
+}
+
+/** Release 0.6.0 can read a database's times only as numbers, and the sources that it inferred keep them (XF24). */
+async function declaredSource(
+  statement: StatementOf<"create">,
+  old: SourceDefinition | undefined,
+  context: StatementContext,
+) {
+  const { at } = statement.name;
+  const settings = planSettingsOf(context.properties);
+  const requests = columnsToInfer(statement, settings);
+  const define = async (hasTimes: boolean) =>
+    defineSource(statement, await readSchemas(requests, context, at, hasTimes), settings);
+  const plain = await define(false);
+  const continues = (next: SourceDefinition) => checkReplacement(widenedTo(old!, next), next, at);
+  if (requests.length === 0 || (old !== undefined && !validResults([plain.source], continues).next().done))
+    return plain;
+  return old === undefined && (await upgradeObstacle(context.host.engine, "plan 5")) !== null ? plain : define(true);
 }
 
 /** A query has the types in its plan, so it continues to keep wider values as dead letters. */
@@ -168,7 +183,7 @@ export async function prepareCreateAs(
   const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
-  const advice = adviceFor(statement.query, catalog);
+  const advice = adviceFor(statement.query);
   return {
     ...draftQuery(
       {
@@ -206,7 +221,7 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
       id: queryId ?? unusedId("INSERTQUERY", context),
       plan: await withLateTopic(plan, context, name.at),
       createsSink: false,
-      advice: adviceFor(statement.query, catalog),
+      advice: adviceFor(statement.query),
     },
     undefined,
     statement,

@@ -2,7 +2,6 @@
 import type { QueryReport } from "@vitrine/api";
 import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
-import { connectorNotices } from "../cdc/notices.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { includingAdvice } from "../planner/advice.ts";
@@ -63,7 +62,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
   const { id, sources, applicationId, plan } = query.definition;
   const runner = context.supervisor.runnerOf(query);
   const isOpen = maySeeRecords(query, context);
-  const failure = runner?.error ?? null;
+  const failure = context.supervisor.errorOf(query);
   return {
     id,
     sql: query.sql,
@@ -83,7 +82,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
 export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryReport {
   const { id, applicationId, plan } = query.definition;
   const runner = supervisor.runnerOf(query);
-  const error = runner?.error?.message.split("\n", 1)[0]?.slice(0, REPORTED_ERROR_CHARS_MAX) ?? null;
+  const error = supervisor.errorOf(query)?.message.split("\n", 1)[0]?.slice(0, REPORTED_ERROR_CHARS_MAX) ?? null;
   return {
     id,
     group: applicationId,
@@ -117,7 +116,8 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
     });
 }
 
-const affectsResults = (notice: Notice) => isLoss(notice) || isDoubt(notice);
+/** A running query reports `earlier_release` only if its table over change events differs from its source (XD12). */
+const affectsResults = (notice: Notice) => isLoss(notice) || isDoubt(notice) || notice.reason === "earlier_release";
 
 /** Warnings about existing results, whose readers have not seen the statement's response. 0.6.0 stored the first. */
 const outlastsStatement = ({ reason }: Notice) => ["replaced_state", "error"].includes(reason);
@@ -138,8 +138,9 @@ export async function upstreamNotice(
   const counts = new Map<Notice["reason"], number>();
   for (const query of writers) {
     const recent = supervisor.runnerOf(query)?.recent;
-    const notices = [
-      ...connectorNotices(query.definition.plan.root, connectors.behind(query), recent?.totals),
+    const difference = query.definition.plan.isStrict ? null : connectors.differenceOf(query, recent?.totals);
+    const notices: Notice[] = [
+      ...(difference === null ? [] : [{ reason: "earlier_release", message: difference, count: null } as const]),
       ...(recent?.notices.filter(affectsResults) ?? []),
       ...(query.definition.advice?.filter(outlastsStatement) ?? []),
     ];

@@ -11,8 +11,11 @@ import {
   SETTLED_NULL_KEYS,
 } from "@vitrine/streams/embedding";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { type Difference, differenceOf } from "../cdc/differences.ts";
+import { readTotals } from "../cdc/totals.ts";
 import { withoutBlocking } from "../formats/registry-access.ts";
 import { readingForTopics } from "../formats/registry/record-schema.ts";
+import { formatName } from "../language/names.ts";
 import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { isLoss, type Notice } from "../queries/query-result.ts";
 import { newTopicIdOf } from "../rebuild/history.ts";
@@ -70,6 +73,8 @@ function withDeadLetterAdvice(notice: Notice, { applicationId, plan }: StoredQue
 
 export class QueryRunner {
   readonly errors: QueryError[] = [];
+  /** Set while its table cannot get the source's columns without a statement (XD23). */
+  cannotFollow = false;
   readonly #host: RunnerHost;
   readonly #query: StoredQuery;
   readonly #properties: Properties;
@@ -80,6 +85,7 @@ export class QueryRunner {
   readonly #notices: QueryNotices;
   #streams: KafkaStreams | null = null;
   #recent: Recent | null = null;
+  #differsSinceMs: number | null = null;
   #isPaused: boolean;
   #error: QueryError | null = null;
   #failure: { readonly error: QueryError; readonly sinceMs: number; runningSinceMs?: number } | null = null;
@@ -126,13 +132,46 @@ export class QueryRunner {
     const { operators = [], misplacedKeys = [], tasks = [] } = this.metrics ?? {};
     const aheadMs = Math.max(...tasks.map(({ streamTimeMs }) => streamTimeMs ?? 0)) - Date.now();
     const { definition } = this.#query;
-    const { root, sink } = definition.plan;
+    const { sink, isStrict } = definition.plan;
     const totals = this.#totals.sum(tasks);
-    const newTopicId = root.kind === "changes" ? newTopicIdOf(root.input.source, definition, this.#host.engine) : null;
     const notices = this.#notices
-      .list(operators, totals, newTopicId)
+      .list(operators, totals)
       .map((notice) => withDeadLetterAdvice(withClockAdvice(notice, aheadMs, sink), definition));
+    const difference = isStrict ? null : this.#differenceIn(totals);
+    if (difference !== null) notices.push({ reason: "earlier_release", message: difference.message, count: null });
     return [...notices, ...misplacedKeyNotices(misplacedKeys, totals, fixFor(definition))];
+  }
+
+  /** Over all its tasks, as far as this server knows them. */
+  get totals(): ReadonlyMap<string, number> {
+    return this.recent.totals;
+  }
+
+  get isRewriting(): boolean {
+    const { root } = this.#query.definition.plan;
+    return root.kind === "changes" && readTotals(this.totals).isRewriting(root.revision);
+  }
+
+  /**
+   * Why its table over change events is wrong, which fails its readers (XD10). The query still reads events, because
+   * the repair is usually among the later ones.
+   */
+  get difference(): (Difference & { readonly sinceMs: number }) | null {
+    const { root, isStrict } = this.#query.definition.plan;
+    if (root.kind !== "changes" || !isStrict) return null;
+    const difference = this.isRewriting
+      ? { message: `Table ${formatName(root.table)} is getting other columns.`, isInColumns: true }
+      : this.#differenceIn(this.totals);
+    this.#differsSinceMs = difference && (this.#differsSinceMs ?? Date.now());
+    return difference && { ...difference, sinceMs: this.#differsSinceMs! };
+  }
+
+  #differenceIn(totals: ReadonlyMap<string, number>): Difference | null {
+    const { definition } = this.#query;
+    const { root } = definition.plan;
+    if (root.kind !== "changes") return null;
+    const newTopicId = newTopicIdOf(root.input.source, definition, this.#host.engine);
+    return differenceOf(root, totals, this.#notices.flaws, newTopicId);
   }
 
   /** Makes the notices include other servers and earlier runs. Never rejects. */

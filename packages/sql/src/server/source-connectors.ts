@@ -8,6 +8,8 @@
 import type { Admin } from "@vitrine/kafka-client";
 import { ConnectStatusReader, findStatusTopic, type TopicWriter } from "@vitrine/monitoring/connect-statuses";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { differenceInConnectors } from "../cdc/differences.ts";
+import type { Totals } from "../cdc/totals.ts";
 import { RecentRead } from "./recent-read.ts";
 import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
@@ -52,6 +54,12 @@ export class SourceConnectors {
     const connectors = this.#byTopic.get(plan.root.input.source.topic) ?? [];
     // A sink that reads the same topic has a consumer group, and its state means nothing for this table.
     return connectors.filter(({ name }) => !this.#groupIds.has(`connect-${name}`));
+  }
+
+  /** Why those connectors cannot keep the query's table equal to its source. */
+  differenceOf(query: StoredQuery, totals: Totals | undefined): string | null {
+    const { root } = query.definition.plan;
+    return root.kind === "changes" ? differenceInConnectors(root, this.behind(query), totals) : null;
   }
 
   async #read(): Promise<void> {

@@ -15,6 +15,7 @@ import { CatalogWriter } from "./catalog-writer.ts";
 import { checkScript } from "./check-script.ts";
 import { Cleanup } from "./cleanup.ts";
 import { CommandLog } from "./command-log.ts";
+import { ColumnFollower } from "./follow-columns.ts";
 import { type InsertOutput, insertValues, openInserts } from "./inserts.ts";
 import { CATALOG_TIMEOUT_MS, COMMAND_WAIT_MS, INSERT_TIMEOUT_MS, PERMISSION_CHECK_INTERVAL_MS } from "./limits.ts";
 import { describeFunction, describeSource, listFunctions, listQueries, listTypes, show } from "./listings.ts";
@@ -64,6 +65,7 @@ class Service implements SqlService {
   readonly #cleanup: Cleanup;
   readonly #writer: CatalogWriter;
   readonly #rebuilder: Rebuilder;
+  readonly #follower: ColumnFollower;
   readonly #connectors: SourceConnectors;
   readonly #reads: OpenReads;
   readonly #transient: TransientQueries;
@@ -106,6 +108,14 @@ class Service implements SqlService {
       commands: this.#commands,
       // The statement was authorized when the rebuild began.
       partsFor: (principal, stop) => this.#restartParts(sessionOf({ principal, permissions: UNRESTRICTED }, stop)),
+    });
+    this.#follower = new ColumnFollower({
+      supervisor: this.#supervisor,
+      writer: this.#writer,
+      contextOf: (session) => this.#contextOf(session),
+      closing: signal,
+      permissionsOf,
+      log,
     });
     this.#connectors = new SourceConnectors(this.#admin, signal);
     this.#reads = new OpenReads(permissionCheckIntervalMs);
@@ -400,6 +410,7 @@ class Service implements SqlService {
     this.#supervisor.reconcile(state, this.#defaults);
     this.#transient.reconcile(state);
     this.#rebuilder.reconcile(state);
+    this.#follower.reconcile(state);
     this.#cleanup.request();
     const hasWork = state.queries.size > 0;
     if (hasWork !== this.#hasWork) this.#onWork((this.#hasWork = hasWork));

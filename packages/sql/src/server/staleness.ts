@@ -37,6 +37,7 @@ export function stalenessOf(read: readonly string[], context: QueryContext, isPu
   const causes = [
     ...writers.flatMap((query) => causeInQuery(query, context) ?? []),
     ...writers.flatMap((query) => causeInConnector(query, context) ?? []),
+    ...writers.flatMap((query) => causeInChangeTable(query, context) ?? []),
     ...terminatedWriters(topics, writers, context.state),
   ];
   // Any other cause explains the backlog, and has the fix.
@@ -79,6 +80,19 @@ function causeInQuery(query: StoredQuery, context: QueryContext): Cause | null {
   const sinceMs = context.state.stoppedAtMs.get(plan.sink.topic) ?? Date.now();
   const message = `${subject} is paused${isVisible ? `; run RESUME ${id}` : ""}.`;
   return { sinceMs, message, isTransient: !query.isPaused };
+}
+
+/** The query runs, but it or its connector knows that the table differs from its source (XD10, XD16). */
+function causeInChangeTable(query: StoredQuery, context: QueryContext): Cause | null {
+  const { supervisor, connectors, state, session } = context;
+  const { plan, applicationId } = query.definition;
+  if (plan.root.kind !== "changes" || !plan.isStrict) return null;
+  const reported = connectors.differenceOf(query, supervisor.runnerOf(query)?.totals);
+  // A connector does not report since when it has had a problem.
+  const sinceMs = state.createdAtMs.get(applicationId) ?? 0;
+  const cause = reported === null ? supervisor.differenceOf(query) : { message: reported, sinceMs };
+  if (cause === null || (maySeeQuery(session.caller, query) && maySeeRecords(query, context))) return cause;
+  return { ...cause, message: "A table over change events does not follow its source; its owner can see why." };
 }
 
 function causeInBacklog(query: StoredQuery, { supervisor, session }: QueryContext): Cause | null {

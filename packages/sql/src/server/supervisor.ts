@@ -4,6 +4,7 @@ import { Backlogs } from "./backlogs.ts";
 import { type Properties, streamsSettingsOf } from "./properties.ts";
 import { propertiesOf } from "./query-defaults.ts";
 import { QueryRunner, type RunnerHost } from "./query-runner.ts";
+import type { QueryError } from "./results.ts";
 import { upstreamQueriesOf } from "./upstream-queries.ts";
 
 interface Running {
@@ -12,6 +13,10 @@ interface Running {
   /** ALTER SYSTEM restarts only the queries whose settings it changes. They include the upstream queries. */
   readonly settings: string;
 }
+
+/** A column list is its author's choice, and a stored plan changes only by a statement (XD23). */
+export const followsColumns = ({ definition: { plan }, rebuild }: StoredQuery): boolean =>
+  plan.root.kind === "changes" && plan.root.columnOrigin !== "list" && plan.isStrict === true && rebuild === undefined;
 
 export class Supervisor {
   readonly backlogs: Backlogs;
@@ -29,6 +34,24 @@ export class Supervisor {
 
   runnerOf({ definition }: StoredQuery): QueryRunner | undefined {
     return this.#running.get(definition.applicationId)?.runner;
+  }
+
+  /** Why its table over change events is wrong. While the query reads old events, later ones may still repair it. */
+  differenceOf(query: StoredQuery): { message: string; sinceMs: number; isTransient: boolean } | null {
+    const runner = this.runnerOf(query);
+    const difference = query.rebuild === undefined ? runner?.difference : null;
+    if (!difference) return null;
+    const isFollowing = difference.isInColumns && followsColumns(query) && !runner!.cannotFollow;
+    const isTransient = runner!.isRewriting || isFollowing || this.backlogs.sinceMsOf(query) !== null;
+    return { ...difference, isTransient };
+  }
+
+  /** What puts the query into the state ERROR. */
+  errorOf(query: StoredQuery): Pick<QueryError, "message" | "type"> | null {
+    const difference = this.differenceOf(query);
+    const lasting =
+      difference?.isTransient === false ? ({ message: difference.message, type: "SYSTEM" } as const) : null;
+    return this.runnerOf(query)?.error ?? lasting;
   }
 
   async refreshNotices(queries: Iterable<StoredQuery>): Promise<void> {

@@ -66,7 +66,7 @@ export class TransientQueries {
     const { state, session, properties } = context;
     const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
-    const advice = adviceFor(query, catalog, { isPull: request.plan === null });
+    const advice = adviceFor(query, { isPull: request.plan === null });
     const topics = request.sources.flatMap((name) => catalog.source(name)?.topic ?? []);
     const writers = this.#writersOf(topics, context, request.plan !== null);
     const upstream = await writers.upstream();

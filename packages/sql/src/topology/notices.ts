@@ -2,8 +2,6 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
 import { taskCounter } from "@vitrine/streams/embedding";
-import { placeholderMessage } from "../cdc/advice.ts";
-import { differenceNotices } from "../cdc/notices.ts";
 import type { Flaw } from "../cdc/table-state.ts";
 import { formatName } from "../language/names.ts";
 import type { PersistentPlan, Step, StepOf } from "../planner/plan.ts";
@@ -61,7 +59,7 @@ const exampleOf = ({ message, at }: Problem) => ` Example${located(at)}: ${sampl
 
 export function problemNotice(problem: Problem, count: number, hasRows = problem.isRow === true): Notice {
   const { reason, message } = problem;
-  if (reason === "placeholder" || reason === "dates_as_text") return { reason, message, count: null };
+  if (reason === "dates_as_text") return { reason, message, count: null };
   return { reason, message: problemMessage(reason, count, exampleOf(problem), hasRows), count };
 }
 
@@ -75,7 +73,7 @@ export function flawedRowsNotice(example: Problem, count: number, mayBeMore: boo
 
 /** For a query that stops at the problem. Null if the problem only explains a value. */
 export function failureMessage({ reason, message, at, cause, isRow }: Problem): string | null {
-  if (reason === "placeholder" || reason === "dates_as_text") return null;
+  if (reason === "dates_as_text") return null;
   if (reason === "error" && cause === undefined) return `The result is incomplete${located(at)}: ${sampleOf(message)}.`;
   const subject = reason === "error" ? "A value cannot be computed" : `A ${isRow ? "row" : "record"} cannot be read`;
   const detail = sampleOf(cause === undefined ? message : errorMessageOf(cause));
@@ -185,7 +183,8 @@ export class QueryNotices {
   readonly missingColumns: MissingColumns;
   readonly #steps: readonly Step[];
   readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
-  readonly #flaws = new Map<Flaw, string>();
+  /** For a table over change events, the latest example of each flaw. */
+  readonly flaws = new Map<Flaw, string>();
   readonly #hasRows: boolean;
 
   constructor(root: Step, { isPersistent = false, skipsUnfitRows = false } = {}) {
@@ -200,7 +199,7 @@ export class QueryNotices {
     this.#problems.set(problem.reason, { count, last: problem });
   };
 
-  readonly onFlaw = (flaw: Flaw, example: string): void => void this.#flaws.set(flaw, sampleOf(example));
+  readonly onFlaw = (flaw: Flaw, example: string): void => void this.flaws.set(flaw, sampleOf(example));
 
   /** How many reasons its problems have had. */
   get reasonCount(): number {
@@ -226,8 +225,6 @@ export class QueryNotices {
       if (count !== undefined)
         problems.push({ reason, message: problemMessage(reason, count, "", this.#hasRows), count });
     }
-    if (totals?.has("placeholder") && !this.#problems.has("placeholder"))
-      problems.push({ reason: "placeholder", message: placeholderMessage(), count: null });
     return [
       ...problems,
       ...dropNotices(drops, totals),
@@ -236,11 +233,8 @@ export class QueryNotices {
     ];
   }
 
-  /**
-   * Adds the steps that have had input but no output. `operators` are those of the query's metrics.
-   * `newTopicId` is set if the topic of its change events was created again.
-   */
-  list(operators: readonly OperatorMetrics[], totals?: Totals, newTopicId: string | null = null): Notice[] {
+  /** Adds the steps that have had input but no output. `operators` are those of the query's metrics. */
+  list(operators: readonly OperatorMetrics[], totals?: Totals): Notice[] {
     // A table over change events reports the events without a key itself, because a new snapshot makes up for them.
     const hasEnvelope = this.#steps.some(({ kind }) => kind === "changes");
     const counters = new Map(operators.map((operator) => [operator.name, operator]));
@@ -251,9 +245,6 @@ export class QueryNotices {
         totals,
       ).filter(({ reason }) => !hasEnvelope || reason !== "null_key"),
       ...stalls,
-      ...this.#steps.flatMap((step) =>
-        step.kind === "changes" ? differenceNotices(step, totals, this.#flaws, newTopicId) : [],
-      ),
     ];
     return [...new Map(notices.map((notice) => [notice.reason, notice])).values()];
   }

@@ -102,7 +102,7 @@ test("XT32 only a join with five misses and no match is reported, and committed 
 });
 
 test("XP34 advice does not hide a later notice with its reason", () => {
-  const notice = { reason: "change_events", message: "Later.", count: null } as const;
+  const notice = { reason: "repeated_keys", message: "Later.", count: null } as const;
   expect(includingAdvice(notice, [{ ...notice, message: "Advice." }]).message).toBe("Advice. Later.");
 });
 

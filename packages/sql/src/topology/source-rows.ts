@@ -1,8 +1,8 @@
 /** Reads the records of a stream or table as rows. */
 import type { Header, Serde, Window } from "@vitrine/streams";
 import type { Column, SourceDefinition, TopicLayout } from "../catalog/definitions.ts";
+import { rejectingPlaceholders } from "../cdc/raw-events.ts";
 import { absentColumnsOf, withAbsentColumns } from "../formats/absent-columns.ts";
-import { placeholderChecks } from "../cdc/advice.ts";
 import { createCodec } from "../formats/create-codec.ts";
 import { testsOfParts } from "../formats/infer-wider.ts";
 import { NULL_GROUP } from "../formats/keys.ts";
@@ -14,7 +14,6 @@ import { QueryFailure } from "../values/query-failure.ts";
 import type { Row, Value } from "../values/value.ts";
 import { columnsOfKey, isNullKey, isWindowed, nullRow, type RowKey } from "./flows.ts";
 import type { MissingColumns } from "./missing-columns.ts";
-import type { OnProblem } from "./problems.ts";
 import type { RowFlaws } from "./row-flaws.ts";
 import { inEpochMs, type TimestampReader, timestampReader } from "./row-time.ts";
 import { topicKeySerde } from "./store-serdes.ts";
@@ -109,29 +108,31 @@ export function sourceRows(
   layout: SourceDefinition,
   selected: readonly (number | PseudoColumn)[],
   registry: RegistryAccess,
-  onProblem: OnProblem,
   missingColumns?: MissingColumns,
   flaws?: RowFlaws,
+  isStrict = true,
 ): SourceRows {
   const { columns, timestamp } = layout;
   const wanted = columns.flatMap(({ name, role }, index) =>
     role === "value" ? selected.includes(index) || name === timestamp?.column : [],
   );
   const getters = selected.map((at) => (typeof at === "number" ? getterOf(columns[at]!, layout) : PSEUDO_COLUMNS[at]));
-  const checks = placeholderChecks(layout, selected, onProblem);
   const empty = nullRow(getters.length);
-  const value = layoutValueSerde(layout, registry, wanted);
+  const serdeFor = (only: boolean[]) => {
+    const serde = layoutValueSerde(layout, registry, only);
+    return isStrict ? rejectingPlaceholders(serde, layout, only) : serde;
+  };
+  const value = serdeFor(wanted);
   const observe = wanted.includes(true) ? missingColumns?.observerOf(layout) : undefined;
   const strict = observe ? withAbsentColumns(value) : value;
   return {
     key: layoutKeySerde(layout, registry),
-    value: flaws?.tolerantSerde(strict, wanted, (only) => layoutValueSerde(layout, registry, only)) ?? strict,
+    value: flaws?.tolerantSerde(strict, wanted, serdeFor) ?? strict,
     timestampOf: timestampReader(layout),
     rowOf(record, position) {
       observe?.(position.partition, absentColumnsOf(record.value, wanted.length));
       const row = empty.slice();
       for (let at = 0; at < getters.length; at++) row[at] = getters[at]!(record, position);
-      for (const check of checks) check(row);
       return row;
     },
   };

@@ -42,7 +42,7 @@ export function readSource(
   const { source, columns } = step;
   const isTable = step.produces === "TABLE";
   const flaws = isTable && context.skipsUnfitRows !== true ? new RowFlaws() : undefined;
-  const rows = sourceRows(source, columns, context.registry, context.onProblem, context.missingColumns, flaws);
+  const rows = sourceRows(source, columns, context.registry, context.missingColumns, flaws, context.isStrict);
   const { key, value, timestampOf, rowOf } = context.isStrict
     ? withEpochUnitChecks(rows, source, columns, !context.isSingleTask)
     : rows;

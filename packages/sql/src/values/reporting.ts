@@ -5,7 +5,7 @@ type Report = (error: ValueError) => void;
 
 /** A value that was computed, but probably is not what the query's author expects. */
 export class DoubtfulValue extends ValueError {
-  readonly reason: "placeholder" | "dates_as_text";
+  readonly reason: "dates_as_text";
 
   constructor(reason: DoubtfulValue["reason"], message: string) {
     super(message);

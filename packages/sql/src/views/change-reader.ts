@@ -5,7 +5,7 @@ import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { counted, problemNotice } from "../topology/notices.ts";
-import { type Problem, unreadableProblem } from "../topology/problems.ts";
+import { unreadableProblem } from "../topology/problems.ts";
 import { flawProblem, RowFlaws } from "../topology/row-flaws.ts";
 import { sourceRows } from "../topology/source-rows.ts";
 import type { Row } from "../values/value.ts";
@@ -21,10 +21,8 @@ type ChangeReader = (
 export function changeReader(source: SourceDefinition, registry: RegistryAccess): ChangeReader {
   const { topic, columns } = source;
   const { pseudoColumns } = rowLayoutOf(source);
-  const doubts = new Map<Notice["reason"], Notice>();
-  const onProblem = (problem: Problem) => doubts.set(problem.reason, problemNotice(problem, 1));
   const flaws = new RowFlaws();
-  const rows = sourceRows(source, [...columns.keys(), ...pseudoColumns], registry, onProblem, undefined, flaws);
+  const rows = sourceRows(source, [...columns.keys(), ...pseudoColumns], registry, undefined, flaws);
   const timestampOf = rows.timestampOf && flaws.tolerantTimes(rows.timestampOf);
   const noValue: Row = columns.filter(({ role }) => role === "value").map(() => null);
   return (batches, skippedBefore) => {
@@ -54,7 +52,7 @@ export function changeReader(source: SourceDefinition, registry: RegistryAccess)
           skipped.set(problem.reason, problemNotice(problem, countOf(problem.reason)));
         }
       }
-    return { changes, skipped: [...new Map([...skipped, ...doubts]).values()] };
+    return { changes, skipped: [...skipped.values()] };
   };
 }
 
