@@ -34,7 +34,7 @@ test.each([
   expect(LOGICAL_TIMES.get(name)!.countOf(text)).toBeNull();
 });
 
-test.each([...LOGICAL_TIMES.keys()])("the text of a %s gives its count again", (name) => {
+test.each([...LOGICAL_TIMES.keys()])("the text of a %s gives its count again", async (name) => {
   const { textOf, countOf } = LOGICAL_TIMES.get(name)!;
   const limit = name === "Date" || name === "Time" ? 2n ** 29n : 2n ** 62n;
   const counts = fc.oneof(fc.bigInt(-limit, limit), fc.bigInt(-limit / 4_096n, limit / 4_096n));
@@ -42,5 +42,5 @@ test.each([...LOGICAL_TIMES.keys()])("the text of a %s gives its count again", (
     expect(countOf(textOf(count))).toBe(count);
     if (Number.isSafeInteger(Number(count))) expect(textOf(Number(count))).toBe(textOf(count));
   });
-  fc.assert(property, { seed: 133, numRuns: 1_000 });
+  await fc.assert(property, { seed: 133, numRuns: 1_000 });
 });
