@@ -138,7 +138,7 @@ test("a preferred leader election can be previewed, run and repeated without eff
   };
   expect((await request("POST", "/reassignments", move)).status).toBe(202);
   const change = { topic: "home", partition: 0, from: 1, to: 3 };
-  expect((await elect("&dry_run=1")).body).toEqual({ elected: [change], unavailable: [] });
+  expect((await elect("&dry_run=1")).body).toEqual({ elected: [change], unavailable: [], etag: expect.any(String) });
   expect((await describeTopic(cluster, "home")).partitions[0]!.leader).toBe(1);
   expect((await elect("")).body).toEqual({ elected: [change], unavailable: [] });
   expect((await describeTopic(cluster, "home")).partitions[0]!.leader).toBe(3);

@@ -172,7 +172,6 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   await page.getByTestId("reset-offsets-value").fill("4");
   await page.getByTestId("reset-offsets-topic").selectOption("again");
   await page.getByTestId("reset-offsets-partitions").fill("0, 2");
-  await page.getByTestId("reset-offsets-preview").click();
   for (const p of [0, 2]) {
     await expect(page.getByTestId(`reset-again-${p}-before`)).toHaveText("10");
     await expect(page.getByTestId(`reset-again-${p}-after`)).toHaveText("4");

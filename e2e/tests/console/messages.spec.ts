@@ -181,6 +181,7 @@ test("copying a value copies all of it, even if the page has only a preview", as
   const copied = () => page.evaluate<string>("navigator.clipboard.readText()");
   for (const [row, whole] of [value, bytes.toString("base64")].entries()) {
     await page.getByTestId("tail-row").nth(row).click();
+    if (row === 1) await page.getByTestId("record-reading").selectOption("base64");
     await page.getByRole("button", { name: "Copy value" }).click();
     await expect(page.getByRole("button", { name: "Copied" })).toBeVisible();
     expect(await copied()).toBe(whole);

@@ -109,14 +109,15 @@ test("Avro keys and values are edited as JSON, one at a time or several at once,
   await expect(page.getByRole("alert").filter({ hasText: "/note: 5 is not string" })).toBeVisible();
   await expect(page.getByTestId("produce-send")).toBeDisabled();
   await replace(field, "5", '"abc"');
+  await expect(page.getByTestId("produce-partition")).toHaveValue("2");
   await replace(page.getByTestId("produce-key"), "807", "806");
+  await expect(page.getByTestId("produce-partition"), "another key is placed by its hash").toHaveValue("");
+  await page.getByTestId("produce-partition").selectOption("2");
   await send(ui);
 
   await page.getByTestId("produce-clear").click();
   await page.getByTestId("produce-partition").selectOption("2");
-  await page.getByTestId("produce-kind-schema").click();
-  const select = page.getByTestId("produce-value-schema");
-  await select.selectOption("avro-value v1");
+  await expect(page.getByTestId("produce-value-schema")).toHaveValue("avro-value v1");
   await field.fill('{"note":"new","count":1}');
   await field.press("Control+Enter");
   await expect(page.getByTestId("receipt-offset").first()).toHaveText("2");

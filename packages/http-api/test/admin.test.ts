@@ -393,3 +393,26 @@ test("a broker's HTTP API refers process control to the gateway", async () => {
     json: { detail: expect.stringContaining("use the gateway") as string },
   });
 });
+
+test.each([
+  ["", 204],
+  ["/records", 200],
+])("DELETE /topics/T%s deletes no more than its dry run counted", async (route, status) => {
+  const h = await serve();
+  const path = `/topics/a${route}`;
+  const write = () => h.send("POST", "/topics/a/records", [{ value: 1 }, { value: 2 }]);
+  await h.send("PUT", "/topics/a");
+  await write();
+  const { json: preview } = await h.send("DELETE", `${path}?dry_run=1`);
+  expect(preview).toMatchObject({ records: 2, unavailable: [] });
+  const headers = { "if-match": String(preview["etag"]) };
+  await write();
+  expect(await h.send("DELETE", `${path}?max_records=2`, undefined, headers)).toMatchObject({
+    status: 412,
+    json: { detail: "up to 4 records of a would be deleted, but max_records is 2" },
+  });
+  expect((await h.send("DELETE", `${path}?max_records=4`, undefined, headers)).status).toBe(status);
+  await h.send("DELETE", "/topics/a?missing_ok=1");
+  await h.send("PUT", "/topics/a");
+  expect((await h.send("DELETE", `${path}?max_records=4`, undefined, headers)).status, "recreated").toBe(412);
+});

@@ -183,9 +183,9 @@ test("the advice for a dry run keeps the query, and that for a topic of a group 
 });
 
 test.each([
-  ["", '{"dry_run":true}', "has no dry run"],
-  ["/records", '{"key":"A1","dry_run":true}', "has no dry run"],
-  ["/records", '{"partition":0,"dry_run":true}', "has no dry run"],
+  ["/partitions/0/records?before=1", '{"dry_run":true}', "has no dry run"],
+  ["/records", '{"key":"A1","dry_run":true}', "cannot be limited in that way"],
+  ["/records", '{"partition":0,"dry_run":true}', "cannot be limited in that way"],
   ["/records", '{"partition":0,"older_than":"7d"}', "Delete all records of a topic"],
   ["/records", '{"partition":".."}', "Delete all records of a topic"],
   ["/records", '{"partition":[0,1]}', "Delete all records of a topic"],

@@ -215,7 +215,7 @@ test.each(["if-match", "if-none-match", "if-unmodified-since"])(
     const keyless = { status: 422, json: { type: "/problems/invalid-condition" } };
     const response = await h.send("POST", `/topics/${name}/values`, "x", { [name]: "*" });
     expect(response).toMatchObject(name === "if-unmodified-since" ? rejected : keyless);
-    expect(await h.send("DELETE", `/v1/topics/${name}`, undefined, { [name]: "*" })).toMatchObject(rejected);
+    expect(await h.send("PATCH", `/v1/topics/${name}`, { partitions: 2 }, { [name]: "*" })).toMatchObject(rejected);
     expect(await valuesOf(h, name)).toEqual([]);
   },
 );

@@ -46,9 +46,8 @@ export async function resetGroupOffsets({ args, warn }: ToolContext, admin: Admi
     const reason = `the group '${group}' is inactive, but the current state is ${found.state}`;
     return ["", `Error: Assignments can only be reset if ${reason}.`, ...table([])];
   }
-  // The reset skips committed topics that the engine has not loaded.
-  if (isAll) await allTopics(admin);
-  const scope = isAll ? {} : { partitions: objectOf(await selectedPartitions(args, admin)) };
+  const selected = isAll ? await committedPartitions(admin, group) : [...(await selectedPartitions(args, admin))];
+  const scope = isAll && selected.length === 0 ? {} : { partitions: objectOf(selected) };
   const reset = (dryRun: boolean) =>
     resetOffsets(admin, group, scope, { target, dryRun, precondition: null }).catch((error: unknown) => {
       throw error instanceof ProblemError ? new CommandError(error.message) : error;
@@ -118,4 +117,13 @@ function targetOf(args: Arguments): ResetTarget {
       return { to: "time", timestampMs: Math.max(0, Math.round(Date.now() - agoMs)) };
     }
   }
+}
+
+/** Kafka's `--all-topics` leaves out the partitions without a commit, unlike a reset of the HTTP API. */
+async function committedPartitions(admin: Admin, group: string): Promise<[topic: string, partitions: number[]][]> {
+  await allTopics(admin);
+  const committed = await admin.fetchOffsets(group);
+  const existing = committed.filter(({ topic, partition }) => admin.engine.topic(topic)?.partitions[partition]);
+  const byTopic = Map.groupBy(existing, ({ topic }) => topic);
+  return Array.from(byTopic, ([topic, rows]) => [topic, rows.map(({ partition }) => partition)]);
 }

@@ -1,6 +1,5 @@
 import type { Problem } from "@vitrine/api";
-import { ProblemError, receiptsOfFailure, recordsUpToFailure } from "@vitrine/live-client";
-import { http } from "./http.ts";
+import { type HttpClient, ProblemError, receiptsOfFailure, recordsUpToFailure } from "@vitrine/live-client";
 
 /** The limits of one request. */
 const batchRecords = 1_000;
@@ -29,6 +28,7 @@ interface Receipt {
  * written so far remain.
  */
 export async function sendEnvelopes(
+  http: HttpClient,
   envelopes: AsyncIterable<readonly string[]> | Iterable<readonly string[]>,
   routeOf: (line: string) => Route,
   progress: (sent: Sent) => void,
@@ -45,7 +45,7 @@ export async function sendEnvelopes(
     const routed = routes.filter((route) => "topic" in route);
     for (const [topic, own] of Map.groupBy(routed, (route) => route.topic)) {
       const lines = own.map(({ line }) => line);
-      progress((sent = sum(sent, await write(topic, lines, signal))));
+      progress((sent = sum(sent, await write(http, topic, lines, signal))));
     }
     batch = [];
     characters = 0;
@@ -60,7 +60,7 @@ export async function sendEnvelopes(
 }
 
 /** An upload ends at an invalid record, so the records after that are sent again. */
-async function write(topic: string, lines: readonly string[], signal: AbortSignal): Promise<Sent> {
+async function write(http: HttpClient, topic: string, lines: readonly string[], signal: AbortSignal): Promise<Sent> {
   let read = lines.length;
   const text = await http
     .text("POST", `/topics/${encodeURIComponent(topic)}/records`, {
@@ -82,7 +82,7 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
   const reasons = receipts.flatMap(({ error }) => (error === undefined ? [] : (error.detail ?? error.title)));
   const rejected = count(rejections);
   const sent = { written: count(receipts) - rejected, rejected, reasons };
-  return read < lines.length ? sum(sent, await write(topic, lines.slice(read), signal)) : sent;
+  return read < lines.length ? sum(sent, await write(http, topic, lines.slice(read), signal)) : sent;
 }
 
 function sum(a: Sent, b: Sent): Sent {

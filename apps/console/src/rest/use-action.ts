@@ -31,7 +31,7 @@ export interface ActionOptions<Result, Preview, Input> {
   /** The page shows `error`, so there is no toast. */
   readonly showsErrorInline?: boolean;
   /** A button for the toast of an error, which runs the action with another input. */
-  readonly remedy?: (problem: Problem) => { readonly label: string; readonly input: NoInfer<Input> } | null;
+  readonly remedy?: (problem: Problem) => { readonly label: string; readonly input: Input } | null;
 }
 
 /** What a dialog shows of its action. */

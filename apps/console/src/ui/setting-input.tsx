@@ -9,6 +9,7 @@ export function SettingInput({
   type,
   value,
   topic,
+  rejection = null,
   onChange,
   testId,
 }: {
@@ -18,6 +19,8 @@ export function SettingInput({
   value: string;
   /** Needed to describe the value's effect. */
   topic?: TopicContext | undefined;
+  /** The server's error about this value. */
+  rejection?: string | null;
   onChange: (value: string) => void;
   testId: string;
 }) {
@@ -28,7 +31,7 @@ export function SettingInput({
     common && topic && kafka !== "" && settingError(name, value) === null ? common.describe(kafka, topic) : "";
   const help = description || readableSetting(name, kafka) || (common?.example ?? undefined);
   const label = common?.label ?? `Value (${type})`;
-  const error = value === "" ? null : settingError(name, value);
+  const error = value === "" ? null : (settingError(name, value) ?? rejection);
   const field = { label, help, error, value, onValue: onChange, "data-testid": testId };
   if (!choices) return <InputField {...field} autoFocus className="field mono" placeholder={common?.example} />;
   return (

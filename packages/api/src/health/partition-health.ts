@@ -102,7 +102,8 @@ function statusOf(
   samples: readonly LagSample[],
   { first, last, spanMs, reader, isRead, commits, trend }: Window,
 ): GroupStatus {
-  if (commits.hasRewound) return "rewound";
+  // A group that has caught up again, or was then reset to the end, has nothing left to repeat.
+  if (commits.hasRewound && last.lag > 0) return "rewound";
   if (last.lag === 0) return isRead && reader !== "changing" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";
   if (!isRead) return "stopped";
@@ -121,12 +122,14 @@ function statusOf(
 }
 
 /** Detects a standalone consumer. Two commits are required, because a single one may be an offset reset. */
-function isCommitting({ count, lastMs }: Commits, nowMs: number): boolean {
-  return count > 1 && lastMs !== null && nowMs - lastMs <= COMMITTING_MS;
+function isCommitting({ advances, lastMs }: Commits, nowMs: number): boolean {
+  return advances > 1 && lastMs !== null && nowMs - lastMs <= COMMITTING_MS;
 }
 
 interface Commits {
   readonly count: number;
+  /** The commits since the last rewind. */
+  readonly advances: number;
   /** When the last commit was observed, or null if there was none. */
   readonly lastMs: number | null;
   /** The longest interval between two commits. */
@@ -136,6 +139,7 @@ interface Commits {
 
 function commitsIn(samples: readonly LagSample[]): Commits {
   let count = 0;
+  let advances = 0;
   let lastMs: number | null = null;
   let intervalMs = 0;
   let hasRewound = false;
@@ -147,8 +151,9 @@ function commitsIn(samples: readonly LagSample[]): Commits {
     if (lastMs !== null) intervalMs = Math.max(intervalMs, atMs - lastMs);
     lastMs = atMs;
     count++;
+    advances = committed < before ? 0 : advances + 1;
   }
-  return { count, lastMs, intervalMs, hasRewound };
+  return { count, advances, lastMs, intervalMs, hasRewound };
 }
 
 /** How long ago the end offset was at the current committed offset. Infinity if that was before the window. */

@@ -42,7 +42,7 @@ export interface PreflightInput {
 }
 
 /**
- * none: no effect. notice: leaders move. warning: acks=all writes fail. danger: partitions go offline or the quorum is
+ * none: at most a follower is lost. notice: leaders move. warning: acks=all writes fail. danger: partitions go offline or the quorum is
  * lost.
  */
 export type PreflightSeverity = "none" | "notice" | "warning" | "danger";
@@ -76,6 +76,8 @@ export interface PreflightReport {
   readonly below_min_isr: readonly PartitionLoss[];
   /** Partitions that would become leaderless. */
   readonly leaderless: readonly PartitionLoss[];
+  /** Partitions that would lose an in-sync follower, and stay writable. */
+  readonly followed: readonly PartitionLoss[];
   readonly quorum: {
     readonly voters: readonly NodeId[];
     readonly majority: number;
@@ -90,6 +92,8 @@ export interface PreflightReport {
     /** The active controller moves. */
     readonly controller_moves: boolean;
   };
+  /** From the API: identifies the failures that the report predicts, for If-Match. */
+  readonly etag?: string;
   /** The user must confirm by typing the node id, because writes would fail or the quorum would be lost. */
   readonly confirm: boolean;
 }
@@ -101,6 +105,7 @@ export function preflight(input: PreflightInput): PreflightReport {
   const moves: LeaderMove[] = [];
   const below: PartitionLoss[] = [];
   const leaderless: PartitionLoss[] = [];
+  const followed: PartitionLoss[] = [];
   if (removes) {
     const active = new Set(input.nodes.filter((node) => node.active && node.id !== input.node).map((node) => node.id));
     for (const topic of input.topics)
@@ -123,10 +128,12 @@ export function preflight(input: PreflightInput): PreflightReport {
           });
         if (partition.leader !== -1 && outcome.leader === -1) leaderless.push(loss);
         else if (outcome.rejectsWrites && partition.isr.length >= outcome.minIsr) below.push(loss);
+        else if (partition.leader !== input.node && partition.isr.includes(input.node) && !outcome.rejectsWrites)
+          followed.push(loss);
       }
   }
   const severity = severityOf(quorum, { moves: moves.length, below: below.length, leaderless: leaderless.length });
-  const report = { verb: input.verb, node: input.node, moves, below_min_isr: below, leaderless, quorum };
+  const report = { verb: input.verb, node: input.node, moves, below_min_isr: below, leaderless, followed, quorum };
   const sentences = messagesOf(input, report);
   return {
     ...report,
@@ -139,7 +146,7 @@ export function preflight(input: PreflightInput): PreflightReport {
 
 type OfTopic = { readonly topic: string };
 type Quorum = PreflightReport["quorum"];
-type Findings = Pick<PreflightReport, "moves" | "below_min_isr" | "leaderless" | "quorum">;
+type Findings = Pick<PreflightReport, "moves" | "below_min_isr" | "leaderless" | "followed" | "quorum">;
 
 /** Whether the action returns a node to the cluster. This includes restarting a node that is not alive. */
 function restoresNode({ verb, node, nodes }: Pick<PreflightInput, "verb" | "node" | "nodes">): boolean {
@@ -272,6 +279,9 @@ function messagesOf(input: PreflightInput, found: Findings): string[] {
         ? `Writes with acks=all would time out on ${counted(below.length, "partition")}: ${listed(below, nameOf)}.`
         : `${counted(below.length, "partition")} would reject writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
     );
+  const followed = found.followed.filter(isOwn);
+  if (followed.length > 0)
+    rest.push(`${counted(followed.length, "partition")} would lose an in-sync follower: ${listed(followed, nameOf)}.`);
   const internalEffects = [
     { count: internal(elections), effect: "get a new leader" },
     { count: internal(found.leaderless), effect: "have no leader" },
@@ -297,6 +307,8 @@ function headline(
     return `${action} stops writes with acks=all to ${count(found.below_min_isr, "partition")}.`;
   if (found.moves.length > 0) return `${action} moves ${count(found.moves, "leader")}; all partitions stay writable.`;
   if (found.quorum.controller_moves) return `${action} moves the active controller; all partitions stay writable.`;
+  if (found.followed.length > 0)
+    return `${action} removes a replica from ${count(found.followed, "partition")}; all partitions stay writable.`;
   return `${action} moves no leaders; no partitions are affected.`;
 }
 

@@ -155,6 +155,11 @@ export const ResetOffsetsBody = strictObject({
       description: "offsets to move by, backwards if negative; instead of `to`",
     }),
   ),
+  offsets: Type.Optional(
+    Type.Record(Type.String(), byPartition(OffsetSchema), {
+      description: "the new offset by topic and partition, such as those of a dry run; instead of all other fields",
+    }),
+  ),
   topics: Type.Optional(Type.Array(Type.String(), { description: "default: all with committed offsets" })),
   partitions: Type.Optional(
     Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "reset only these partitions, by topic" }),
@@ -182,6 +187,15 @@ export const ResetOffsetsReply = Type.Object({
   partitions: Type.Array(ResetOffset),
 });
 export type ResetOffsetsReply = Static<typeof ResetOffsetsReply>;
+
+/** Response of `DELETE /groups/{group}?dry_run=1`. */
+export const WouldDeleteGroup = Type.Object({
+  group: Type.String(),
+  etag: Type.String({ description: "ETag of the offsets, for If-Match" }),
+  members: Type.Integer({ description: "a group with members cannot be deleted" }),
+  partitions: Type.Integer({ description: "with a committed offset" }),
+});
+export type WouldDeleteGroup = Static<typeof WouldDeleteGroup>;
 
 export const DeleteOffsetsReply = Type.Object({ group: Type.String(), deleted: PartitionsByTopic });
 export type DeleteOffsetsReply = Static<typeof DeleteOffsetsReply>;

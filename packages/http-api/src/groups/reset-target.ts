@@ -1,10 +1,14 @@
 /** Parses the target of an offset reset: a keyword, an offset, a time, a duration or a shift. */
 import type { ResetOffsetsBody } from "@vitrine/api";
+import { objectOf } from "@vitrine/core";
 import { invalidField, throwProblem, type ResetTarget } from "@vitrine/operations";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 
-/** Fails with 422 unless exactly one of `to` and `shift` is set. */
+/** Fails with 422 unless exactly one of `to`, `shift` and `offsets` is set. */
 export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget {
+  if (body.offsets !== undefined && Object.keys(body).length > 1)
+    throwProblem(invalidField("/offsets", "cannot be combined with other fields"));
+  if (body.offsets !== undefined) return { to: "offsets", offsets: body.offsets };
   if (body.shift !== undefined && body.to !== undefined)
     throwProblem(invalidField("/shift", "cannot be combined with to; specify only one"));
   if (body.shift !== undefined) return { to: "shift", by: body.shift };
@@ -14,6 +18,13 @@ export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget 
     );
   if (typeof body.to === "number") return { to: "offset", offset: body.to };
   return targetOf(body.to, nowMs) ?? throwProblem(invalidField("/to", WANTED));
+}
+
+/** The topics and partitions that the body names. */
+export function resetSelection({ offsets, ...body }: ResetOffsetsBody): ResetOffsetsBody {
+  if (offsets === undefined) return body;
+  const partitions = Object.entries(offsets).map(([topic, own]) => [topic, Object.keys(own).map(Number)] as const);
+  return { partitions: objectOf(partitions) };
 }
 
 const WANTED =
@@ -28,10 +39,10 @@ function targetOf(text: string, nowMs: number): ResetTarget | null {
   return Number.isNaN(time) ? null : { to: "time", timestampMs: time };
 }
 
-/** `PT15M`, `P1DT2H`: days, hours, minutes, seconds. */
+/** `PT15M`, `P1DT2H`, `PT1.5S`: days, hours, minutes, seconds. */
 function isoDurationMs(text: string): number | null {
-  const match = /^P(?:(\d{1,6})D)?(?:T(?:(\d{1,6})H)?(?:(\d{1,6})M)?(?:(\d{1,6})S)?)?$/.exec(text);
+  const match = /^P(?:(\d{1,6})D)?(?:T(?:(\d{1,6})H)?(?:(\d{1,6})M)?(?:(\d{1,10}(?:\.\d{1,3})?)S)?)?$/.exec(text);
   if (match === null || text.endsWith("P") || text.endsWith("T")) return null;
   const [days, hours, minutes, seconds] = match.slice(1).map((part) => Number(part ?? 0));
-  return (((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!) * 1_000;
+  return Math.round((((days! * 24 + hours!) * 60 + minutes!) * 60 + seconds!) * 1_000);
 }

@@ -127,7 +127,7 @@ test("brokers, topics and the cluster are described before, during and after a b
   const elected = [{ topic: "orders", partition: 2, from: 2, to: 3 }];
   expect(await call("POST", "/elections?topic=orders&partition=1")).toEqual({ elected: [], unavailable: [] });
   expect(await call("POST", "/elections?topic=users")).toEqual({ elected: [], unavailable: [] });
-  expect(await call("POST", "/elections?dry_run=1")).toEqual({ elected, unavailable: [] });
+  expect(await call("POST", "/elections?dry_run=1")).toEqual({ elected, unavailable: [], etag: expect.any(String) });
   expect(await call("POST", "/elections?topic=orders")).toEqual({ elected, unavailable: [] });
   expect(await brokers()).toEqual(healthy);
   expect(await audited("control-process")).toEqual(["broker 3: running > exited", "broker 3: exited > running"]);

@@ -20,6 +20,7 @@ import { querySchema } from "../http/query.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
+import { checkMaxRecords, MaxRecordsQuery } from "./deletion-conditions.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
@@ -33,6 +34,7 @@ const PatchQuery = querySchema({
     description:
       "validate without applying; for retention settings, also report what would be deleted and who reads it",
   }),
+  ...MaxRecordsQuery,
 });
 
 const TopicConfigQuery = querySchema({ ...ConfigQuery.properties, ...AtQuery });
@@ -94,6 +96,13 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
       if (changes.some(([name, value]) => name === "cleanup.policy" && !isCompactOnly(value)))
         await checkHoldsNoSchemas(request.context, topic.name, SCHEMAS_POLICY_MESSAGE);
+      const { max_records: maxRecords } = request.query;
+      if (maxRecords !== undefined) {
+        // The leaders cannot count for an invalid value.
+        await alterTopicConfig(admin, topic.name, changes, true);
+        const loss = await wouldDelete(admin, topic, changes);
+        if (loss !== null) checkMaxRecords(topic.name, loss, maxRecords);
+      }
       await alterTopicConfig(admin, topic.name, changes, validateOnly);
       if (validateOnly) {
         const loss = await wouldDelete(admin, topic, changes);
@@ -101,6 +110,7 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
           topic: topic.name,
           would_change: Object.fromEntries(changes),
           would_delete: loss,
+          etag: configTag(topic),
           ...(loss !== null &&
             "live" in request && { affected: affectedReaders(await readFlow(request), topic.name, loss) }),
         });

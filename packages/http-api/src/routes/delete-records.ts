@@ -1,12 +1,15 @@
 /** Deletes records from the start of a log, up to an offset or entirely, in one partition or a whole topic. */
-import { DeleteRecordsReply, EmptyTopicReply, strictObject } from "@vitrine/api";
+import { DeleteRecordsReply, EmptyTopicReply, strictObject, WouldDeleteRecords } from "@vitrine/api";
 import Type from "typebox";
 import { findTopic, findTopicWith, LATEST } from "@vitrine/kafka-client";
 import { deleteRecords } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
+import { IfMatchHeaders } from "../http/if-match.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
+import { checkMaxRecords, checkSameTopic, MaxRecordsQuery, wouldDeleteAll } from "./deletion-conditions.ts";
 import { NARROWER_DELETES } from "./narrower-deletes.ts";
-import { PartitionParams, TopicParams, replies } from "./schemas.ts";
+import { DryRunQuery, PartitionParams, TopicParams, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
 const BeforeQuery = strictObject({
@@ -25,12 +28,14 @@ export function deleteRecordsRoutes(routes: RouteList): void {
     summary: "Delete the records below an offset",
     params: PartitionParams,
     options: { config: { narrower: NARROWER_DELETES } },
+    headers: IfMatchHeaders,
     querystring: BeforeQuery,
-    response: replies({ 200: DeleteRecordsReply }, [404, 416, 422, 503, 504]),
+    response: replies({ 200: DeleteRecordsReply }, [404, 412, 416, 422, 503, 504]),
     async handler(request) {
       const { engine, admin } = request;
       const { partition } = request.params;
       const topic = await findTopicWith(engine, request.params.topic, partition);
+      checkSameTopic(request, topic);
       const before = request.query.before === "latest" ? LATEST : Number(request.query.before);
       const logStarts = await deleteRecords(admin, topic, [partition], before);
       return { topic: topic.name, partition, log_start: logStarts.get(partition) };
@@ -44,14 +49,23 @@ export function deleteRecordsRoutes(routes: RouteList): void {
     summary: "Delete all records of a topic; the topic remains and offsets are not reset",
     params: TopicParams,
     options: { config: { narrower: NARROWER_DELETES } },
-    response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),
+    headers: IfMatchHeaders,
+    querystring: querySchema({ ...DryRunQuery.properties, ...MaxRecordsQuery }),
+    response: replies({ 200: Type.Union([EmptyTopicReply, WouldDeleteRecords]) }, [404, 412, 422, 503, 504]),
     async handler(request) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
+      checkSameTopic(request, topic);
+      const { dry_run: dryRun = false, max_records: maxRecords } = request.query;
+      const loss = dryRun || maxRecords !== undefined ? await wouldDeleteAll(admin, topic) : null;
+      if (loss !== null && maxRecords !== undefined) checkMaxRecords(topic.name, loss, maxRecords);
+      if (dryRun) return loss;
+      // Records that arrive after the count are not deleted.
+      const before = loss === null ? LATEST : new Map(loss.partitions.map(({ partition, end }) => [partition, end]));
       const partitions = topic.partitions.map((row) => row.partition);
       return {
         topic: topic.name,
-        log_start: Object.fromEntries(await deleteRecords(admin, topic, partitions, LATEST)),
+        log_start: Object.fromEntries(await deleteRecords(admin, topic, partitions, before)),
       };
     },
   });

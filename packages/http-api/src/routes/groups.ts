@@ -16,6 +16,7 @@ import {
   ResetOffsetsReply,
   SkipRecordBody,
   SkipRecordReply,
+  WouldDeleteGroup,
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -37,7 +38,7 @@ import {
 } from "@vitrine/operations";
 import { isNotModified } from "../http/etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
-import { resetTarget } from "../groups/reset-target.ts";
+import { resetSelection, resetTarget } from "../groups/reset-target.ts";
 import { describeAnyGroup, explainShareGroups, shareGroupDetail } from "../groups/share-groups.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
@@ -188,9 +189,13 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     async handler(request, reply) {
       const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
       const { group } = request.params;
-      authorizeTopics(request.identity, "READ", [...(body.topics ?? []), ...Object.keys(body.partitions ?? {})]);
+      const selection = resetSelection(body);
+      authorizeTopics(request.identity, "READ", [
+        ...(selection.topics ?? []),
+        ...Object.keys(selection.partitions ?? {}),
+      ]);
       const dryRun = request.query.dry_run === true;
-      const { partitions, committed } = await resetOffsets(request.admin, group, body, {
+      const { partitions, committed } = await resetOffsets(request.admin, group, selection, {
         target: resetTarget(body, Date.now()),
         dryRun,
         precondition: request.headers["if-match"] === undefined ? null : (offsets) => checkOffsetsTag(request, offsets),
@@ -242,11 +247,18 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     summary: "Delete an empty group and its offsets",
     params: GroupParams,
     options: { config: { narrower: [offsetsOfTopic] } },
-    querystring: DeleteQuery,
-    response: replies({ 204: Type.Null() }, [404, 409, 422, 503]),
+    headers: IfMatchHeaders,
+    querystring: querySchema({ ...DeleteQuery.properties, ...DryRunQuery.properties }),
+    response: replies({ 200: WouldDeleteGroup, 204: Type.Null() }, [404, 409, 412, 422, 503]),
     async handler(request, reply) {
       const { admin } = request;
       const { group: name } = request.params;
+      await checkOffsets(request);
+      if (request.query.dry_run === true) {
+        const { members } = await admin.describeGroup(name);
+        const committed = await admin.fetchOffsets(name);
+        return { group: name, etag: offsetsTag(committed), members: members.length, partitions: committed.length };
+      }
       if (await admin.deleteGroup(name))
         admin.engine.noteAction("delete-groups", [{ of: "group", name, field: "group", before: "empty", after: null }]);
       else if (request.query.missing_ok !== true) fail(unknownGroup(name));

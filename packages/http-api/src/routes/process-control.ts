@@ -15,6 +15,7 @@ import { closest } from "@vitrine/core";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import type { ProcessControl, ProcessResult, ResizeCommand } from "@vitrine/operations";
 import { requireStartupToken } from "../access/startup-token.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
@@ -28,7 +29,7 @@ const Report = Type.Object(
   {},
   {
     additionalProperties: true,
-    description: "preflight: severity, sentences, moves, below_min_isr, leaderless, quorum, confirm",
+    description: "preflight: severity, sentences, moves, below_min_isr, leaderless, quorum, confirm, etag",
   },
 );
 
@@ -72,8 +73,9 @@ export function processControlRoutes(routes: RouteList, context: HttpContext): v
       summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
       security: [{ token: [] }],
       params: ActionParams,
+      headers: IfMatchHeaders,
       querystring: DryRunQuery,
-      response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
+      response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 412, 422, 501, 503]),
       options: { config: { runsAsNode: true, deletesNoData: true }, preHandler: afterCatchingUp(previewsOutage) },
       handler: (request, reply) => runAction(context, kind, request, reply),
     });
@@ -99,10 +101,12 @@ async function runAction(
   const control = context.processControl ?? rejectWithoutControl();
   const row = control.rows().find((process) => process.kind === kind && process.id === id);
   if (row === undefined) throwProblem(unknownProcess(control, kind, id));
-  if (request.query.dry_run === true)
-    return reply
-      .header("cache-control", "no-store")
-      .send(preflightOf(request.engine, control, { verb, node: id }, await topicDefaults(request.engine)));
+  if (request.query.dry_run === true || request.headers["if-match"] !== undefined) {
+    const report = preflightOf(request.engine, control, { verb, node: id }, await topicDefaults(request.engine));
+    const etag = harmTag(report);
+    checkIfMatch(request, etag, `the partitions and controllers that depend on ${kind} ${id}`);
+    if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send({ ...report, etag });
+  }
   // An unsupported action is reported without requiring the token.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
@@ -114,6 +118,12 @@ async function runAction(
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
   return reply.header("cache-control", "no-store").send(result.reply);
+}
+
+/** Covers what an action would break. Leader moves break nothing, and happen all the time. */
+function harmTag({ leaderless, below_min_isr: below, quorum }: PreflightReport): string {
+  const names = (losses: typeof below) => losses.map(({ topic, partition }) => `${topic}-${partition}`).toSorted();
+  return tagOf([names(leaderless), names(below), quorum.lost]);
 }
 
 /** Adds or removes a broker's process, and returns its id. */

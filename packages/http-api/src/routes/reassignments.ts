@@ -14,6 +14,7 @@ import { readJson } from "../body/read-json.ts";
 import { findTopic, findTopicWith } from "@vitrine/kafka-client";
 import { moveLeader, rejectAs } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, DryRunQuery, PartitionParams, replies } from "./schemas.ts";
@@ -96,12 +97,19 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
     options: { config: { deletesNoData: true } },
     permission: onCluster("ALTER"),
     summary: "Elect preferred leaders (the first replica of each partition)",
+    headers: IfMatchHeaders,
     querystring: ElectionQuery,
-    response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),
+    response: replies({ 200: ElectionReply }, [404, 412, 422, 503, 504]),
     async handler(request) {
       const { partition, dry_run: validateOnly = false } = request.query;
       await request.admin.reloadMetadata(request.query.topic === undefined ? null : [request.query.topic]);
-      const topics = await scopeOf(request.engine, request.query);
+      const topics = [...(await scopeOf(request.engine, request.query))];
+      if (validateOnly || request.headers["if-match"] !== undefined) {
+        const plan = await request.admin.electPreferredLeaders(topics, { partition, validateOnly: true });
+        const etag = tagOf(plan.elected.map((change) => JSON.stringify(change)).toSorted());
+        checkIfMatch(request, etag, "the leaders to elect");
+        if (validateOnly) return { ...plan, etag };
+      }
       return request.admin.electPreferredLeaders(topics, { partition, validateOnly });
     },
   });

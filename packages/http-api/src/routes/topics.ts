@@ -5,6 +5,7 @@ import {
   PatchTopicBody,
   TopicDetail,
   TopicList,
+  WouldDeleteRecords,
   replicationFactorOf,
   countTopics,
 } from "@vitrine/api";
@@ -13,18 +14,28 @@ import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
-import { discardedWritesOf, leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
+import {
+  discardedWritesOf,
+  leaderEpochs,
+  logBounds,
+  putTopic,
+  rejectAs,
+  rejectRequest,
+  withSideEffects,
+} from "@vitrine/operations";
 import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { listedPartitions } from "../read/read-options.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { addRoute } from "./add-route.ts";
+import { checkMaxRecords, checkSameTopic, MaxRecordsQuery, wouldDeleteAll } from "./deletion-conditions.ts";
 import { NARROWER_DELETES } from "./narrower-deletes.ts";
 import { ListQuery, page } from "./page.ts";
-import { TopicParams, bodies, optionalBody, replies } from "./schemas.ts";
+import { DryRunQuery, TopicParams, bodies, optionalBody, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
 /** Responses for `dry_run=1`. */
@@ -34,6 +45,8 @@ const ChangeQuery = querySchema({ dry_run: Type.Boolean({ description: "validate
 const DeleteQuery = querySchema({
   missing_ok: Type.Boolean({ description: "return 204 even if the topic does not exist" }),
   force: Type.Boolean({ description: "delete _schemas even though it holds schemas" }),
+  ...DryRunQuery.properties,
+  ...MaxRecordsQuery,
 });
 const ListTopicsQuery = querySchema({
   ...ListQuery.properties,
@@ -64,11 +77,12 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     permission: { checkedBy: "needs CREATE on the topic or the cluster, and DESCRIBE on the topic" },
     summary: "Create a topic, or verify that the existing topic matches",
     params: TopicParams,
+    headers: Type.Object({ "if-none-match": Type.Optional(Type.Literal("*", { description: "412 if it exists" })) }),
     querystring: ChangeQuery,
     ...optionalBody(CreateTopicBody),
     response: replies(
       { 200: Type.Union([TopicDetail, WouldCreate]), 201: TopicDetail },
-      [400, 409, 415, 422, 503, 504],
+      [400, 409, 412, 415, 422, 503, 504],
     ),
     async handler(request, reply) {
       const name = request.params.topic;
@@ -83,6 +97,13 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
         );
       const dryRun = request.query.dry_run === true;
       const created = await putTopic(request.admin, name, body, dryRun);
+      if (!created && request.headers["if-none-match"] === "*")
+        rejectRequest({
+          status: 412,
+          slug: "precondition-failed",
+          title: "Precondition failed",
+          detail: `topic ${name} already exists`,
+        });
       if (dryRun) return reply.send({ topic: name, would_create: created });
       if (created && request.engine.isAttached) await request.admin.awaitPropagation({ name, partitions: 1 });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
@@ -177,8 +198,9 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     summary: "Delete a topic with all its records",
     params: TopicParams,
     options: { config: { narrower: NARROWER_DELETES } },
+    headers: IfMatchHeaders,
     querystring: DeleteQuery,
-    response: replies({ 204: Type.Null() }, [403, 404, 422, 503, 504]),
+    response: replies({ 200: WouldDeleteRecords, 204: Type.Null() }, [403, 404, 412, 422, 503, 504]),
     async handler(request, reply) {
       const { engine } = request;
       const name = request.params.topic;
@@ -188,6 +210,15 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
         rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });
       const force =
         request.query.force === true || (await checkHoldsNoSchemas(request.context, name, SCHEMAS_DELETION_MESSAGE));
+      const { dry_run: dryRun = false, max_records: maxRecords } = request.query;
+      if (dryRun || maxRecords !== undefined || request.headers["if-match"] !== undefined) {
+        authorize(request.identity, "DESCRIBE", "TOPIC", [name]);
+        const topic = await findTopic(engine, name);
+        checkSameTopic(request, topic);
+        const loss = await wouldDeleteAll(request.admin, topic);
+        if (maxRecords !== undefined) checkMaxRecords(name, loss, maxRecords);
+        if (dryRun) return reply.send(loss);
+      }
       const isDeleted = await request.admin.deleteTopic(name, { force });
       if (!isDeleted && request.query.missing_ok !== true) unknownTopic(engine, name);
       // A leader that still has the topic would acknowledge the caller's next write, and then delete it.

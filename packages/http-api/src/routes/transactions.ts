@@ -22,6 +22,7 @@ import {
   withPositions,
 } from "@vitrine/operations";
 import { onCluster, onTopic, onTransaction } from "../access/permissions.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { CoordinatorListQuery, ListQuery, page, pageOf } from "./page.ts";
@@ -104,15 +105,20 @@ export function transactionRoutes(routes: RouteList): void {
       "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
       "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
     params: TransactionParams,
+    headers: IfMatchHeaders,
     querystring: DryRunQuery,
-    response: replies({ 200: AbortTransactionReply }, [404, 409, 422, 503]),
+    response: replies({ 200: AbortTransactionReply }, [404, 409, 412, 422, 503]),
     async handler(request) {
       const { engine, admin } = request;
       const { transaction: name } = request.params;
       const dryRun = request.query.dry_run === true;
+      const found = await admin.describeTransaction(name);
+      const etag = tagOf([found.producerId, found.producerEpoch, found.state, found.startTimeMs]);
+      checkIfMatch(request, etag, `the state and producer of transaction ${name}`);
       const reply = await abortTransaction(admin, name, dryRun);
       const change = { of: "transaction", name, field: "state", before: reply.state, after: "aborted" };
-      if (!dryRun) engine.noteAction("abort-transaction", [change]);
+      if (dryRun) return { ...reply, etag };
+      engine.noteAction("abort-transaction", [change]);
       return reply;
     },
   });

@@ -61,7 +61,7 @@ test.each([1, 2])("the offsets and the lag of a group follow the model, with see
     const [target, requested] = targets[step % targets.length]!;
     const some = draws.some(logs);
     const [body, isChosen] = draws.pick<[object, (log: ModelLog) => boolean]>([
-      [{}, (log) => committed.has(log)],
+      [{}, (log) => committed.keys().some(({ topic }) => topic === log.topic)],
       [{ topics: [some[0]!.topic] }, (log) => log.topic === some[0]!.topic],
       [{ partitions: byTopic(some) }, (log) => some.includes(log)],
     ]);

@@ -2,7 +2,13 @@
  * Resets and deletes a group's offsets. A reset clamps its targets to each partition's log, as `kafka-consumer-groups`
  * does.
  */
-import { httpProblem, type PartitionsByTopic, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
+import {
+  httpProblem,
+  type OffsetsByTopic,
+  type PartitionsByTopic,
+  type ResetOffset,
+  type ResetOffsetsBody,
+} from "@vitrine/api";
 import { type ActionChange, compareText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
@@ -21,6 +27,7 @@ import { endsOf } from "./group-lag.ts";
 export type ResetTarget =
   | { readonly to: "earliest" | "latest" }
   | { readonly to: "offset"; readonly offset: number }
+  | { readonly to: "offsets"; readonly offsets: OffsetsByTopic }
   | { readonly to: "time"; readonly timestampMs: number }
   | { readonly to: "shift"; readonly by: number };
 
@@ -103,7 +110,10 @@ export function invalidField(pointer: string, detail: string) {
   });
 }
 
-/** The partitions to reset, by topic: those in the body, or else all that have a committed offset. */
+/**
+ * The partitions to reset, by topic: those in the body, or else all of each topic with a committed offset. A partition
+ * that was left out for lack of a commit would start at `auto.offset.reset`, whatever the reset's target.
+ */
 async function resetScope(
   engine: Engine,
   body: ResetOffsetsBody,
@@ -111,9 +121,9 @@ async function resetScope(
 ): Promise<Map<string, Set<number>>> {
   const scope = new Map<string, Set<number>>();
   if (body.topics === undefined && body.partitions === undefined) {
-    for (const { topic, partition } of committed) {
-      if (engine.topic(topic)?.partitions[partition] === undefined) continue;
-      scope.set(topic, (scope.get(topic) ?? new Set()).add(partition));
+    for (const name of new Set(committed.map(({ topic }) => topic))) {
+      const topic = engine.topic(name);
+      if (topic !== undefined) scope.set(name, new Set(topic.partitions.map((row) => row.partition)));
     }
     return scope;
   }
@@ -150,6 +160,8 @@ async function planReset(
         return fail(unreadable(admin.engine, topic, partition, "LEADER_NOT_AVAILABLE"));
       const previous = before.get(`${topic}/${partition}`) ?? null;
       const requestedOffset = requested(target, {
+        topic,
+        partition,
         logStart,
         end,
         previous,
@@ -172,7 +184,14 @@ async function planReset(
 
 function requested(
   target: ResetTarget,
-  at: { readonly logStart: number; readonly end: number; readonly previous: number | null; readonly byTime: number },
+  at: {
+    readonly topic: string;
+    readonly partition: number;
+    readonly logStart: number;
+    readonly end: number;
+    readonly previous: number | null;
+    readonly byTime: number;
+  },
 ): number {
   switch (target.to) {
     case "earliest":
@@ -181,6 +200,8 @@ function requested(
       return at.end;
     case "offset":
       return target.offset;
+    case "offsets":
+      return target.offsets[at.topic]![at.partition]!;
     case "time":
       return at.byTime;
     case "shift":

@@ -9,19 +9,20 @@ import { knownOffsets } from "./log-bounds.ts";
 const STARTS_MS = 1_000;
 const CONCURRENT_PARTITIONS = 16;
 
-/** Deletes the records below `offset`, which may be `LATEST`. Returns the log start offsets by partition. */
+/** Deletes the records below `offset`: `LATEST`, one offset, or one per partition. Returns the log start offsets. */
 export async function deleteRecords(
   admin: Admin,
   topic: TopicInfo,
   partitions: readonly number[],
-  offset: number,
+  offset: number | ReadonlyMap<number, number>,
 ): Promise<ReadonlyMap<number, number>> {
   const before = await knownOffsets(admin, topic, { partitions, timestamp: EARLIEST, timeoutMs: STARTS_MS });
   const after = new Map<number, number>();
   try {
     for (let at = 0; at < partitions.length; at += CONCURRENT_PARTITIONS) {
       const steps = partitions.slice(at, at + CONCURRENT_PARTITIONS).map(async (partition) => {
-        after.set(partition, await deleteBefore(admin, topic.name, partition, offset));
+        const own = typeof offset === "number" ? offset : offset.get(partition)!;
+        after.set(partition, await deleteBefore(admin, topic.name, partition, own));
       });
       // Wait for all partitions, because others may succeed after the first failure.
       const mayBeApplied = (await Promise.allSettled(steps)).some(

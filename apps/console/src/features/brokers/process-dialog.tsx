@@ -1,13 +1,12 @@
 import type { NodeFields, PreflightReport, PreflightSeverity, ProcessAction } from "@vitrine/api";
-import { useMutation, useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
 import { useState } from "react";
-import { toast } from "sonner";
 import { useIsGuest } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
 import { processKind, processPath } from "../../rest/processes.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
@@ -24,6 +23,11 @@ export interface ProcessRequest {
   readonly action: ProcessAction;
 }
 
+interface PreflightOutcome {
+  readonly report?: PreflightReport;
+  readonly error?: unknown;
+}
+
 /** Confirms a process action and shows its impact on leaders, writes and the quorum. */
 export function ProcessDialog({ request, onClose }: { request: ProcessRequest; onClose: () => void }) {
   const { node, action } = request;
@@ -33,37 +37,36 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
   const [typed, setTyped] = useState("");
   // Starting a stopped process cannot reduce availability, so it needs no preflight check.
   const isStart = action === "restart" && (node.state === "down" || node.state === "stopped");
-  const report = useQuery({
-    queryKey: ["preflight", node.id, action],
-    enabled: !isStart && !isGuest,
-    queryFn: () => http.preflight(noun, node.id, action),
-    staleTime: 0,
-    gcTime: 0,
-  });
-  const mutation = useMutation({
-    mutationFn: () => http.control(noun, node.id, action),
-    onSuccess: () => toast.success(`${noun === "broker" ? "Broker" : "Controller"} ${node.id} ${done}`),
-    onError: (error) => {
-      const { title, text } = explain(error);
-      toast.error(`${label} ${noun} ${node.id}: ${title}`, { description: text });
+  const control = useAction<unknown, PreflightOutcome>({
+    id: "node.control",
+    preview: {
+      key: [noun, node.id, action, isStart || isGuest],
+      // A failed check must not keep the user from repairing the cluster.
+      read: async () =>
+        isStart || isGuest
+          ? {}
+          : http.preflight(noun, node.id, action).then(
+              (report) => ({ report }),
+              (error: unknown) => ({ error }),
+            ),
     },
-    onSettled: onClose,
+    request: (http, { report }) =>
+      http.text("POST", processPath(node, action), report?.etag === undefined ? {} : { ifMatch: report.etag }),
+    done: () => `${noun === "broker" ? "Broker" : "Controller"} ${node.id} ${done}`,
+    onDone: onClose,
+    showsErrorInline: true,
   });
+  const { report, error = null } = control.preview ?? {};
   // If the preflight check failed, the impact is unknown, so typed confirmation is required too.
-  const mustType = report.data?.confirm === true || report.isError;
-  const isConfirmed = typed.trim() === String(node.id);
-  const reason = report.isLoading
-    ? "The preflight check is still running."
-    : mustType && !isConfirmed
-      ? `Type ${node.id} to confirm.`
-      : mutation.isPending
-        ? "The request is in progress."
-        : null;
+  const mustType = report?.confirm === true || error !== null;
+  const reason =
+    control.blockedReason ?? (mustType && typed.trim() !== String(node.id) ? `Type ${node.id} to confirm.` : null);
 
   if (isGuest) return <TokenDialog title={`Sign in to ${action} ${noun} ${node.id}`} onClose={onClose} />;
   return (
     <Dialog
       onClose={onClose}
+      action={control}
       width="wide"
       testId="process-dialog"
       title={`${label} ${noun} ${node.id}`}
@@ -92,30 +95,30 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
             Cancel
           </Button>
           <Button
-            tone={danger || report.data?.severity === "danger" ? "danger" : "primary"}
+            tone={danger || report?.severity === "danger" ? "danger" : "primary"}
             disabledReason={reason}
-            onClick={() => mutation.mutate()}
+            onClick={() => control.run()}
             data-testid="process-confirm"
           >
-            {mutation.isPending ? "Working" : `${label} ${noun} ${node.id}`}
+            {control.isPending ? "Working" : `${label} ${noun} ${node.id}`}
           </Button>
         </>
       }
     >
       <div className="flex flex-col gap-4">
-        {report.isLoading && (
+        {control.preview === undefined && (
           <p className="flex items-center gap-2 text-sm text-ink-2">
             <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
             Checking the impact.
           </p>
         )}
-        {report.isError && (
+        {error !== null && (
           <div role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm" data-testid="preflight-error">
-            <p className="font-medium text-bad">The preflight check failed: {explain(report.error).title}</p>
-            <p className="mt-0.5 text-ink">{explain(report.error).text}</p>
+            <p className="font-medium text-bad">The preflight check failed: {explain(error).title}</p>
+            <p className="mt-0.5 text-ink">{explain(error).text}</p>
           </div>
         )}
-        {report.data && <Preflight report={report.data} />}
+        {report && <Preflight report={report} />}
         {isStart && (
           <p className="rounded-md bg-good-soft px-3 py-2.5 text-sm" data-testid="preflight-returns">
             The node starts, registers, catches up with the leaders and rejoins the ISRs. It leads partitions again

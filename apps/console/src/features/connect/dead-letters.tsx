@@ -4,6 +4,7 @@ import { Send } from "lucide-react";
 import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
+import { http } from "../../rest/http.ts";
 import { searchEnvelopes } from "../../rest/search-envelopes.ts";
 import { NONE_SENT, sendEnvelopes } from "../../rest/send-envelopes.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
@@ -114,7 +115,7 @@ async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
   const routeOf = (line: string) =>
     replayRoute(line, { target: null, keepsErrorHeaders: false, partitionCountOf: userPartitionCount });
   let sent = NONE_SENT;
-  await sendEnvelopes(searchEnvelopes(search, signal), routeOf, (now) => (sent = now), signal);
+  await sendEnvelopes(http, searchEnvelopes(search, signal), routeOf, (now) => (sent = now), signal);
   if (sent.written < letters.length)
     throw new Error(
       `${sent.written} of ${letters.length} were resent: ${sent.reasons[0] ?? "the others were deleted"}`,

@@ -5,7 +5,7 @@ import { formatDuration, formatTime } from "../../format/time.ts";
 import { useServerSecond } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button, type ButtonProps } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -149,17 +149,11 @@ function hitText({ request, via, broker, client_id: clientId, topic, partitions,
 type RemoveProps = ButtonProps & { paths: string[]; done: string };
 
 export function RemoveButton({ paths, done, disabledReason, ...button }: RemoveProps) {
-  const remove = useDialogMutation({
+  const remove = useAction({
     refresh: FAULTS_KEY,
-    request: () => Promise.all(paths.map((path) => http.text("DELETE", path))),
+    id: "fault.remove",
+    request: (http) => Promise.all(paths.map((path) => http.text("DELETE", path))),
     done: () => done,
-    onDone: () => {},
   });
-  return (
-    <Button
-      {...button}
-      disabledReason={disabledReason ?? (remove.isPending ? "Waiting for the brokers." : null)}
-      onClick={() => remove.mutate()}
-    />
-  );
+  return <Button {...button} disabledReason={disabledReason ?? remove.blockedReason} onClick={() => remove.run()} />;
 }

@@ -3,13 +3,11 @@ import { useId, useState } from "react";
 import { useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl, quoteWhereNeeded } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
 import { Options } from "../../ui/options.tsx";
 import { address } from "../../url/root.ts";
 import {
@@ -62,15 +60,16 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
   const { rule, errors } = ruleOf(form);
   const brokers = useBrokerIds();
   const listId = useId();
-  const add = useDialogMutation({
+  const add = useAction({
     refresh: FAULTS_KEY,
-    request: () => http.json<Fault>("POST", "/faults", { json: rule }),
+    id: "fault.add",
+    request: (http) => http.json<Fault>("POST", "/faults", { json: rule }),
     done: ({ id }) => `Fault rule ${id} is active`,
     onDone: onClose,
     showsErrorInline: true,
   });
   const change = (fields: Partial<FaultForm>) => {
-    if (add.isError) add.reset();
+    add.reset();
     setEntered((before) => ({ ...before, ...fields }));
   };
   const input = (field: TextField, label: string, placeholder: string) => (
@@ -94,10 +93,11 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
       title="Inject a fault"
       description="The rule applies to your clients' requests, never to replication, the cluster's services or the console."
       onClose={onClose}
-      onSubmit={() => add.mutate()}
+      action={add}
+      onSubmit={add.run}
       submit={{
         ...guard,
-        disabledReason: guard.disabledReason ?? (add.isPending ? "The rule is being added." : formReason),
+        disabledReason: guard.disabledReason ?? formReason,
         children: "Inject",
         "data-testid": "fault-submit",
       }}
@@ -181,7 +181,6 @@ export function InjectDialog({ clientId, guard, onClose }: InjectDialogProps) {
         {input("skip", "Skip the first", "0")}
         {input("percent", "Share of requests, in %", "100")}
       </div>
-      <FormError error={add.error} />
       <CommandLine command={curl({ method: "POST", path: "/faults", json: rule, token: true })} />
       <CommandLine
         label="Vitrine CLI"

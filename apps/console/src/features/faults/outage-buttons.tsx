@@ -5,8 +5,7 @@ import { useState } from "react";
 import { useProblemList } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button, type ButtonProps } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
@@ -61,23 +60,23 @@ function OutageDialog({ guard, onClose }: { guard: Faults["guard"]; onClose: () 
   const brokers = [["", "All"] as const, ...useBrokerIds()];
   const { rule, errors } = ruleOf({ ...initialForm(""), broker, expiresIn });
   const json = { outage, broker: rule.broker, expires_in_ms: rule.expires_in_ms } as FaultBody;
-  const request = () => http.json<Fault>("POST", "/faults", { json });
-  const start = useDialogMutation({
+  const start = useAction({
     refresh: FAULTS_KEY,
-    request,
+    id: "fault.outage",
+    request: (http) => http.json<Fault>("POST", "/faults", { json }),
     done: (fault) => fault.description,
     onDone: onClose,
   });
   const error = errors.get("expiresIn");
-  const disabledReason = start.isPending ? "Waiting for the brokers." : (error ?? null);
   return (
     <FormDialog
       testId="outage-dialog"
       title="Start an outage"
       description="Your clients lose access, as in a network failure. The brokers and the console keep running."
       onClose={onClose}
-      onSubmit={() => start.mutate()}
-      submit={{ ...guard, disabledReason, children: "Start the outage", "data-testid": "outage-submit" }}
+      action={start}
+      onSubmit={start.run}
+      submit={{ ...guard, disabledReason: error, children: "Start the outage", "data-testid": "outage-submit" }}
     >
       <div className="grid gap-3 sm:grid-cols-3">
         <SelectField label="Brokers" value={broker} onValue={setBroker} options={brokers} />

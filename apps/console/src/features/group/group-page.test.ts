@@ -188,7 +188,7 @@ test("the timeline has this group's rebalances, newest first, and its latest cha
   expect(page.text("group-coordinator-moved")).toBe("moved 15 s ago");
 });
 
-test("a reset applies only the request that was previewed, and only if the offsets are unchanged", async () => {
+test("a reset commits the offsets that were previewed, and only if the offsets are unchanged", async () => {
   const move = (partition: number, before: number | null, after: number) => ({
     topic: "orders",
     partition,
@@ -204,7 +204,6 @@ test("a reset applies only the request that was previewed, and only if the offse
   await page.click("reset-offsets");
   await page.fill("reset-offsets-to", "shift");
   await page.fill("reset-offsets-value", "-40");
-  await page.click("reset-offsets-preview");
   expect(page.table("reset-offsets-table").slice(1)).toEqual([
     "orders-0 | 100 60 | 40 offsets reprocessed | 10 – 200 |",
     "orders-1 | 101 201 | 100 offsets skipped | 11 – 201 | clamped",
@@ -213,16 +212,22 @@ test("a reset applies only the request that was previewed, and only if the offse
   ]);
   expect(page.text("reset-offsets-confirm")).toBe("Reset 3 partitions");
   await page.fill("reset-offsets-topic", "orders");
-  expect(page.disabledReason("reset-offsets-confirm")).toBe("Preview the changes first.");
-  await page.click("reset-offsets-preview");
+  expect(page.writes.at(-1)).toEqual([
+    "POST /groups/billing/offsets/reset?dry_run=1",
+    { shift: -40, topics: ["orders"] },
+  ]);
   await page.click("reset-offsets-confirm");
-  expect(page.writes.at(-1)).toEqual(["POST /groups/billing/offsets/reset", { shift: -40, topics: ["orders"] }]);
+  expect(page.writes.at(-1)).toEqual([
+    "POST /groups/billing/offsets/reset",
+    { offsets: { orders: { 0: 60, 1: 201, 2: 70, 3: 13 } } },
+  ]);
   expect(page.lastHeaders.get("if-match")).toBe('"e1"');
 });
 
 test("only an empty group can be deleted, with DELETE on it and its name typed", async () => {
   const user = alice("DELETE GROUP billing", "READ TOPIC audit");
-  const page = await showGroup(groupView(), { user, http: { "DELETE /groups/billing": {} } });
+  const http = (members: number) => ({ "DELETE /groups/billing": { etag: '"e1"', members, partitions: 72 } });
+  const page = await showGroup(groupView(), { user, http: http(2) });
   expect(page.disabledReason("reset-offsets")).toBe("Requires READ on group billing.");
   await page.click("delete-group");
   await page.fill("delete-group-typed", "billing");
@@ -234,9 +239,9 @@ test("only an empty group can be deleted, with DELETE on it and its name typed",
     false,
     false,
   ]);
-  await page.push(groupView({ members: 0 }));
+  await page.poll(http(0));
   await page.click("delete-group-confirm");
-  expect([page.writes, page.url]).toEqual([[["DELETE /groups/billing"]], "/groups"]);
+  expect([page.writes.at(-1), page.url]).toEqual([["DELETE /groups/billing"], "/groups"]);
 });
 
 test("a partition's menu opens the records that wait in that partition", async () => {

@@ -141,7 +141,7 @@ export function GroupPage() {
           onClose={() => setDialog(null)}
         />
       )}
-      {dialog === "delete" && <DeleteGroupDialog group={group} summary={summary} onClose={() => setDialog(null)} />}
+      {dialog === "delete" && <DeleteGroupDialog group={group} onClose={() => setDialog(null)} />}
     </Page>
   );
 }

@@ -226,7 +226,7 @@ describe("the rebalances of a group", () => {
 
 describe("the offset reset form", () => {
   const form = (change: Partial<ResetForm>): ResetForm => ({ ...blankReset, ...change });
-  const where = { group: "billing", servers: "127.0.0.1:9092" };
+  const where = { group: "billing", servers: "127.0.0.1:9092", topics: ["a", "b"] };
   const command = (change: Partial<ResetForm>) =>
     resetCommand(form(change), where).replace(
       "kafka-consumer-groups.sh --bootstrap-server 127.0.0.1:9092 --group billing --reset-offsets ",
@@ -234,7 +234,7 @@ describe("the offset reset form", () => {
     );
 
   test.each([
-    [{}, { to: "earliest" }, "--all-topics --to-earliest --execute"],
+    [{}, { to: "earliest" }, "--topic a --topic b --to-earliest --execute"],
     [
       { target: "latest", topic: "orders" },
       { to: "latest", topics: ["orders"] },
@@ -248,20 +248,20 @@ describe("the offset reset form", () => {
     [
       { target: "time", value: "2026-11-20T09:00:00+01:00" },
       { to: "2026-11-20T08:00:00.000Z" },
-      "--all-topics --to-datetime 2026-11-20T08:00:00.000Z --execute",
+      "--topic a --topic b --to-datetime 2026-11-20T08:00:00.000Z --execute",
     ],
     [
       { target: "time", value: "2026-11-20 09:00" },
       { to: "2026-11-20T09:00:00.000Z" },
-      "--all-topics --to-datetime 2026-11-20T09:00:00.000Z --execute",
+      "--topic a --topic b --to-datetime 2026-11-20T09:00:00.000Z --execute",
     ],
     [
       { target: "time", value: "1763629200000" },
       { to: "2025-11-20T09:00:00.000Z" },
-      "--all-topics --to-datetime 2025-11-20T09:00:00.000Z --execute",
+      "--topic a --topic b --to-datetime 2025-11-20T09:00:00.000Z --execute",
     ],
-    [{ target: "back", value: "15m" }, { to: "PT900S" }, "--all-topics --by-duration PT900S --execute"],
-    [{ target: "shift", value: "-100" }, { shift: -100 }, "--all-topics --shift-by -100 --execute"],
+    [{ target: "back", value: "15m" }, { to: "PT900S" }, "--topic a --topic b --by-duration PT900S --execute"],
+    [{ target: "shift", value: "-100" }, { shift: -100 }, "--topic a --topic b --shift-by -100 --execute"],
   ] as const)("%j", (change, body, line) => {
     expect(checkReset(form(change))).toEqual({});
     expect(resetBody(form(change))).toEqual(body);

@@ -1,7 +1,5 @@
-import type { GroupFields, ResetOffset, ResetOffsetsBody } from "@vitrine/api";
-import { useMutation } from "@tanstack/react-query";
+import type { GroupFields, OffsetsByTopic, ResetOffset } from "@vitrine/api";
 import { ArrowRight } from "lucide-react";
-import type { FormEvent } from "react";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
@@ -9,12 +7,10 @@ import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { Button } from "../../ui/button.tsx";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Status } from "../../ui/status.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
@@ -33,14 +29,6 @@ const targetLabels: Record<ResetTarget, { readonly option: string; readonly labe
     shift: { option: "Shift by", label: "Offsets (negative shifts back)", example: "-100" },
   };
 
-/** The server's dry-run result for the request identified by `key`. */
-interface Preview {
-  readonly key: string;
-  /** Identifies the previewed offsets, so that the reset fails if they have changed. */
-  readonly etag: string;
-  readonly partitions: readonly ResetOffset[];
-}
-
 /** Previews and resets a group's offsets. Kafka allows a reset only while the group is empty. */
 export function ResetOffsetsDialog({
   group,
@@ -56,49 +44,31 @@ export function ResetOffsetsDialog({
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   const zone = usePreference("zone");
   const [form, setForm] = useState<ResetForm>(blankReset);
-  const [preview, setPreview] = useState<Preview | null>(null);
   const errors = checkReset(form);
   const body = Object.keys(errors).length === 0 ? resetBody(form) : null;
-  const key = JSON.stringify(body);
-  const fresh = preview !== null && preview.key === key ? preview : null;
-  const moving = fresh?.partitions.filter((partition) => partition.before !== partition.after).length ?? 0;
-  const dryRun = useMutation({
-    mutationFn: (request: ResetOffsetsBody) => http.resetOffsets(group, request, { dryRun: true }),
-    onSuccess: ({ etag, partitions }, request) => setPreview({ key: JSON.stringify(request), etag, partitions }),
-  });
-  const apply = useDialogMutation({
-    request: async () => {
-      const shown = fresh === null ? {} : { ifMatch: fresh.etag };
-      try {
-        return await http.resetOffsets(group, body ?? {}, { dryRun: false, ...shown });
-      } catch (error) {
-        // The preview may be stale.
-        setPreview(null);
-        throw error;
-      }
-    },
-    done: (reply) => `${group}: reset the offsets of ${plural(reply.partitions.length, "partition")}`,
-    onDone: onClose,
-  });
   const members = summary?.members ?? 0;
   const notEmptyReason = members > 0 ? notEmptyMessage(group, members) : null;
-  const set = (change: Partial<ResetForm>) => {
-    dryRun.reset();
-    setForm({ ...form, ...change });
-  };
-  const submitPreview = (event: FormEvent) => {
-    event.preventDefault();
-    if (body !== null && !dryRun.isPending) dryRun.mutate(body);
-  };
+  const reset = useAction({
+    id: "group.reset",
+    preview: {
+      key: body === null || members > 0 ? null : [group, body],
+      read: () => http.resetOffsets(group, body!, { dryRun: true }),
+    },
+    // Sends the offsets that were shown, because "latest" or "15m" would be others by now.
+    request: (http, { etag, partitions }) =>
+      http.resetOffsets(group, { offsets: offsetsOf(partitions) }, { dryRun: false, ifMatch: etag }),
+    done: (reply) => `${group}: reset the offsets of ${plural(movesIn(reply.partitions), "partition")}`,
+    onDone: onClose,
+  });
+  const partitions = reset.preview?.partitions;
+  const moving = movesIn(partitions ?? []);
+  const set = (change: Partial<ResetForm>) => setForm({ ...form, ...change });
   const reason =
     notEmptyReason ??
-    (fresh === null
-      ? "Preview the changes first."
-      : moving === 0
-        ? "No offsets would change."
-        : apply.isPending
-          ? "The reset is in progress."
-          : null);
+    errors.value ??
+    errors.partitions ??
+    reset.blockedReason ??
+    (moving === 0 ? "No offsets would change." : null);
   const value = targetLabels[form.target];
   return (
     <Dialog
@@ -107,28 +77,19 @@ export function ResetOffsetsDialog({
       title={`Reset offsets of ${group}`}
       description="The group resumes from the new offsets. Moving back reprocesses records; moving forward skips them."
       testId="reset-offsets-dialog"
+      action={reset}
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            mutates
-            type="submit"
-            form="reset-offsets-form"
-            disabledReason={errors.value ?? errors.partitions ?? (dryRun.isPending ? "The preview is loading." : null)}
-            data-testid="reset-offsets-preview"
-          >
-            Preview
-          </Button>
-          <Button
-            tone="danger"
-            disabledReason={reason}
-            onClick={() => apply.mutate()}
-            requires={[onGroup("READ", group), ...(fresh?.partitions ?? []).map(({ topic }) => onTopic("READ", topic))]}
-            data-testid="reset-offsets-confirm"
-          >
-            Reset {fresh !== null && moving > 0 ? plural(moving, "partition") : "offsets"}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          mutates
+          tone="danger"
+          disabledReason={reason}
+          onClick={() => reset.run()}
+          requires={[onGroup("READ", group), ...(partitions ?? []).map(({ topic }) => onTopic("READ", topic))]}
+          data-testid="reset-offsets-confirm"
+        >
+          Reset {moving > 0 ? plural(moving, "partition") : "offsets"}
+        </CancelOrConfirm>
       }
     >
       <div className="flex flex-col gap-4">
@@ -137,7 +98,7 @@ export function ResetOffsetsDialog({
             {notEmptyReason}
           </p>
         )}
-        <form id="reset-offsets-form" onSubmit={submitPreview} className="grid gap-4 sm:grid-cols-2" noValidate>
+        <div className="grid gap-4 sm:grid-cols-2">
           <SelectField
             label="Reset to"
             value={form.target}
@@ -168,14 +129,8 @@ export function ResetOffsetsDialog({
             onPartitions={(partitions) => set({ partitions })}
             testId="reset-offsets"
           />
-        </form>
-        {dryRun.isError && (
-          <div role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm" data-testid="reset-offsets-error">
-            <p className="font-medium text-bad">{explain(dryRun.error).title}</p>
-            <p className="mt-0.5 text-ink">{explain(dryRun.error).text}</p>
-          </div>
-        )}
-        {fresh !== null && <PreviewTable partitions={fresh.partitions} />}
+        </div>
+        {partitions && <PreviewTable partitions={partitions} />}
         <CommandLine
           command={curl({
             method: "POST",
@@ -186,12 +141,25 @@ export function ResetOffsetsDialog({
           testId="reset-offsets-curl"
         />
         <CommandLine
-          command={resetCommand(form, { group, servers })}
+          command={resetCommand(form, { group, servers, topics })}
           label="Kafka CLI (use --dry-run instead of --execute to preview)"
           testId="reset-offsets-kafka"
         />
       </div>
     </Dialog>
+  );
+}
+
+function movesIn(partitions: readonly ResetOffset[]): number {
+  return partitions.filter(({ before, after }) => before !== after).length;
+}
+
+function offsetsOf(partitions: readonly ResetOffset[]): OffsetsByTopic {
+  return Object.fromEntries(
+    Array.from(
+      Map.groupBy(partitions, ({ topic }) => topic),
+      ([topic, own]) => [topic, Object.fromEntries(own.map(({ partition, after }) => [partition, after]))],
+    ),
   );
 }
 

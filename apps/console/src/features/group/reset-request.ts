@@ -110,17 +110,21 @@ export function resetBody(form: ResetForm): ResetOffsetsBody {
 }
 
 /** The equivalent Kafka CLI command. */
-export function resetCommand(form: ResetForm, { group, servers }: { group: string; servers: string }): string {
+export function resetCommand(
+  form: ResetForm,
+  { group, servers, topics }: { group: string; servers: string; topics: readonly string[] },
+): string {
   return [
     `kafka-consumer-groups.sh ${connectionOptions(servers)} --group ${quoted(group)} --reset-offsets`,
-    scopeOption(form),
+    scopeOption(form, topics),
     targetOption(form),
     "--execute",
   ].join(" ");
 }
 
-function scopeOption(form: ResetForm): string {
-  if (form.topic === "") return "--all-topics";
+function scopeOption(form: ResetForm, topics: readonly string[]): string {
+  // `--all-topics` would leave out the partitions without a commit.
+  if (form.topic === "") return topics.map((topic) => `--topic ${topic}`).join(" ");
   const partitions = form.partitions.trim() === "" ? null : parsePartitions(form.partitions);
   return `--topic ${partitions === null ? form.topic : `${form.topic}:${partitions.join(",")}`}`;
 }

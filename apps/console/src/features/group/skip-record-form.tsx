@@ -3,8 +3,7 @@ import { useState } from "react";
 import { onGroup } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Choice } from "../../ui/choice.tsx";
@@ -34,10 +33,12 @@ export default function SkipRecordForm({ onClose, ...given }: Skip & { onClose: 
   const { place } = choice;
   const read = useSkipPreview(place, choice.typed);
   const { preview } = read;
-  const skip = useDialogMutation({
-    request: () => http.json<SkipRecordReply>("POST", skipPath(place!.group), { json: preview!.body }),
+  const skip = useAction({
+    id: "group.skip",
+    request: (http) => http.json<SkipRecordReply>("POST", skipPath(place!.group), { json: preview!.body }),
     done: (reply) => `Skipped ${rangeText(preview!.body)}. ${place!.group} has ${stateText(reply)}.`,
     onDone: onClose,
+    showsErrorInline: true,
   });
   const error = read.error ?? skip.error;
   const subject = place === null ? "The group" : `Group ${place.group}`;
@@ -56,7 +57,7 @@ export default function SkipRecordForm({ onClose, ...given }: Skip & { onClose: 
           tone="primary"
           disabledReason={choice.missing ?? obstacleOf(read, skip.isPending)}
           requires={onGroup("READ", place?.group ?? null)}
-          onClick={() => skip.mutate()}
+          onClick={() => skip.run()}
           data-testid="skip-confirm"
         >
           {skip.isPending ? "Waiting for the group" : confirmLabel(preview)}

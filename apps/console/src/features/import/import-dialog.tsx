@@ -1,7 +1,7 @@
 import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { onTopic } from "../../access/permission.ts";
 import { formatBytes } from "../../format/numbers.ts";
-import { http } from "../../rest/http.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
@@ -93,7 +93,7 @@ export default function ImportDialog({
             topic={topic}
             {...selected}
             onBlocked={setFormBlocked}
-            onSubmit={(options) => start(selected.file, options)}
+            onSubmit={(options) => start({ file: selected.file, options })}
           />
         )}
       </div>
@@ -144,15 +144,19 @@ function useImport(topic: string) {
     addEventListener("beforeunload", confirmLeaving);
     return () => removeEventListener("beforeunload", confirmLeaving);
   }, [isRunning]);
-  const start = (file: File, options: ImportOptions) => {
-    running.current = new AbortController();
-    setStopping(false);
-    void importFile(file, options, {
-      produce: (request) => http.text("POST", `/topics/${encodeURIComponent(topic)}/records`, request),
-      onProgress: setReport,
-      signal: running.current.signal,
-    });
-  };
+  const { run: start } = useAction({
+    id: "records.import",
+    request: (http, _, { file, options }: { file: File; options: ImportOptions }) => {
+      running.current = new AbortController();
+      setStopping(false);
+      return importFile(file, options, {
+        produce: (request) => http.text("POST", `/topics/${encodeURIComponent(topic)}/records`, request),
+        onProgress: setReport,
+        signal: running.current.signal,
+      });
+    },
+    done: () => null,
+  });
   const stop = () => {
     running.current?.abort();
     setStopping(true);

@@ -19,13 +19,24 @@ export function ImportPreview({ form: { sample, options } }: { form: ImportForm 
     );
   const { format, table } = sample;
   const columns = table?.names ?? [];
-  const headers = format === "csv" ? columns : ["Key", "Value"];
   const items = sample.items.slice(0, PREVIEW_RECORDS);
+  const records = items.map((item) => toRecord(item, table, { ...options, format }));
+  const hasTimestamps =
+    options.hasEnvelopes && records.some((one) => "body" in one && timestampOf(one.body) !== undefined);
+  const headers = format === "csv" ? columns : ["Key", "Value", ...(hasTimestamps ? ["Timestamp"] : [])];
+  const cellsOf = (body: string) => [...keyAndValue(body), ...(hasTimestamps ? [timestampOf(body) ?? "(now)"] : [])];
   return (
     <div className="flex flex-col gap-1">
       <p className="text-xs text-ink-2">
         Preview of the first {plural(items.length, "record")}.
         {format === "csv" && " Each row becomes an object with these fields."}
+        {(format === "json" || format === "ndjson") && (
+          <strong className="font-medium text-ink" data-testid="import-reading">
+            {options.hasEnvelopes
+              ? ' Each item is read as a record: only its "value" becomes the value.'
+              : " Each item is read as a value, with all its fields."}
+          </strong>
+        )}
       </p>
       {columns.join() === CSV_DOWNLOAD_COLUMNS && (
         <p className="text-xs font-medium text-warn">
@@ -45,7 +56,7 @@ export function ImportPreview({ form: { sample, options } }: { form: ImportForm 
           </thead>
           <tbody>
             {items.map((item, row) => {
-              const record = toRecord(item, table, { ...options, format });
+              const record = records[row]!;
               return (
                 <tr key={row} className="border-t border-line">
                   <td className="w-0 px-3 py-1 text-ink-3 num">{item.line}</td>
@@ -54,7 +65,7 @@ export function ImportPreview({ form: { sample, options } }: { form: ImportForm 
                       {record.error}
                     </td>
                   ) : (
-                    ("cells" in item ? item.cells : keyAndValue(record.body)).map((cell, at) => (
+                    ("cells" in item ? item.cells : cellsOf(record.body)).map((cell, at) => (
                       <td key={at} className="mono max-w-md truncate px-3 py-1">
                         {cell.slice(0, CELL_CHARACTERS)}
                       </td>
@@ -68,6 +79,10 @@ export function ImportPreview({ form: { sample, options } }: { form: ImportForm 
       </div>
     </div>
   );
+}
+
+function timestampOf(envelope: string): string | undefined {
+  return memberSlices(envelope, 0).get("timestamp");
 }
 
 function keyAndValue(envelope: string): string[] {

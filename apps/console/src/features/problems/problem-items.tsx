@@ -7,8 +7,7 @@ import { plural } from "../../format/numbers.ts";
 import { formatDateTime, formatDuration } from "../../format/time.ts";
 import { useServerSecond } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { recordRoute } from "../../shell/links.tsx";
 import { ActionButton } from "../../ui/button.tsx";
@@ -217,10 +216,11 @@ function Dismiss({ problem, part }: PartProps) {
   const { type, name } = problem.resource;
   const isGroup = type === "group" || type === "queue" || type === "streams";
   const ids = problem.foldedIds ?? [problem.id];
-  const dismiss = useDialogMutation({
-    request: () => Promise.all(ids.map((id) => http.text("DELETE", `/cluster/problems/${encodeURIComponent(id)}`, {}))),
+  const dismiss = useAction({
+    id: "problem.dismiss",
+    request: (http) =>
+      Promise.all(ids.map((id) => http.text("DELETE", `/cluster/problems/${encodeURIComponent(id)}`, {}))),
     done: () => `Dismissed: ${problem.title}`,
-    onDone: () => {},
   });
   return (
     <ActionButton
@@ -230,8 +230,8 @@ function Dismiss({ problem, part }: PartProps) {
           ? "For all users: treats the group as a batch job, or the topic as no longer read if only its consumer has gone"
           : "Removes this problem for all users, until it happens again"
       }
-      disabledReason={dismiss.isPending ? "The request is in progress." : null}
-      onClick={() => dismiss.mutate()}
+      disabledReason={dismiss.blockedReason}
+      onClick={() => dismiss.run()}
       data-testid={`${part}-dismiss`}
     >
       {problem.foldedIds ? "Dismiss all" : "Dismiss"}

@@ -1,4 +1,4 @@
-import { nodeColumns } from "@vitrine/api";
+import { type ElectionReply, nodeColumns } from "@vitrine/api";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
@@ -8,10 +8,10 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { liveStore } from "../../live/store.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { countOwn, hiddenLast } from "../topics/hidden-topics.ts";
@@ -44,25 +44,25 @@ export function useElectionPreview(topic?: string, refetchIntervalMs = 5_000) {
 /** Previews and runs a preferred leader election. */
 export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose: () => void }) {
   const servers = useBootstrapServers() || "127.0.0.1:9092";
-  const preview = useElectionPreview(topic);
-  const elected = preview.data?.elected ?? [];
-  const unavailable = preview.data?.unavailable ?? [];
-  const elect = useDialogMutation({
-    refresh: ["leaders-away"],
-    request: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: false }),
+  const elect = useAction({
+    id: "leaders.elect",
+    preview: {
+      key: [topic],
+      read: () => http.electPreferredLeaders({ ...(topic !== undefined && { topic }), dryRun: true }),
+    },
+    request: (http, { etag }) =>
+      http.json<ElectionReply>("POST", "/elections", { query: { topic }, ...(etag && { ifMatch: etag }) }),
     done: (reply) => `Elected the preferred leader of ${countOwn(reply.elected, "partition")}`,
     onDone: onClose,
+    refresh: ["leaders-away"],
   });
-  const reason = elect.isPending
-    ? "The election is in progress."
-    : preview.isLoading
-      ? "Checking the partitions."
-      : elected.length === 0
-        ? "No preferred leaders to elect."
-        : null;
+  const { elected = [], unavailable = [] } = elect.preview ?? {};
+  const reason =
+    useNoQuorumReason() ?? elect.blockedReason ?? (elected.length === 0 ? "No preferred leaders to elect." : null);
   return (
     <Dialog
       onClose={onClose}
+      action={elect}
       width="wide"
       title={topic === undefined ? "Elect preferred leaders" : `Elect preferred leaders of ${topic}`}
       description="Moves leadership back to each partition's first replica. Clients see a brief pause; no data is copied."
@@ -72,7 +72,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
           onCancel={onClose}
           mutates
           disabledReason={reason}
-          onClick={() => elect.mutate()}
+          onClick={() => elect.run()}
           requires={ADMINISTRATOR}
           data-testid="elect-confirm"
         >
@@ -81,17 +81,12 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       }
     >
       <div className="flex flex-col gap-4">
-        {preview.isError && (
-          <p role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm">
-            {explain(preview.error).text}
-          </p>
-        )}
         {unavailable.length > 0 && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="elect-unavailable">
             Skips {countOwn(unavailable, "partition")} whose preferred leader is out of sync or offline.
           </p>
         )}
-        {preview.data !== undefined && elected.length === 0 && unavailable.length === 0 && (
+        {elect.preview !== undefined && elected.length === 0 && unavailable.length === 0 && (
           <p className="text-sm text-ink-2">Every partition is led by its preferred leader.</p>
         )}
         {elected.length > 0 && <LeaderChanges changes={hiddenLast(elected, (change) => change.topic)} />}

@@ -8,6 +8,7 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useBrokerConfig } from "../../nodes/broker-config.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { ElectLeadersDialog, useElectionPreview } from "./elect-leaders-dialog.tsx";
@@ -39,6 +40,7 @@ export function TopicLeaderImbalance({ topic }: { topic: string }) {
 /** Hidden while `count` is 0. */
 function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
   const [open, setOpen] = useState(false);
+  const noQuorum = useNoQuorumReason();
   return (
     <>
       {count > 0 && (
@@ -51,7 +53,12 @@ function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
           <span className="min-w-0 flex-1">
             <Explanation count={count} topic={topic} />
           </span>
-          <ActionButton onClick={() => setOpen(true)} requires={ADMINISTRATOR} data-testid="elect-leaders">
+          <ActionButton
+            onClick={() => setOpen(true)}
+            disabledReason={noQuorum}
+            requires={ADMINISTRATOR}
+            data-testid="elect-leaders"
+          >
             Move leaders now
           </ActionButton>
         </section>

@@ -7,7 +7,7 @@ import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
@@ -45,10 +45,12 @@ export function ReassignPage() {
   const throttle = throttleOf(form.throttle);
   const force = useForce(shown);
   const options = { ...(throttle !== null && { throttle }), ...force.body };
-  const start = useDialogMutation({
+  const start = useAction({
+    id: "reassignment.start",
     refresh: ["reassignments"],
     // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
-    request: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...options }, { dryRun: false }),
+    request: (http) =>
+      http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...options }, { dryRun: false }),
     done: ({ partitions }) => `Reassigning ${countOwn(partitions, "partition")}`,
     onDone: () => void plan.refetch(),
   });
@@ -59,7 +61,7 @@ export function ReassignPage() {
         ? "There is no plan yet."
         : shown.partitions.length === 0
           ? "No partitions would move."
-          : (errors.throttle ?? force.obstacle ?? (start.isPending ? "The reassignment is starting." : null));
+          : (errors.throttle ?? force.obstacle ?? start.blockedReason);
   const planLine = curl({ method: "POST", path: "/reassignments?dry_run=1", json: body ?? {} });
   return (
     <Page
@@ -87,7 +89,7 @@ export function ReassignPage() {
               mutates
               tone="primary"
               disabledReason={reason}
-              onClick={() => start.mutate()}
+              onClick={() => start.run()}
               requires={ADMINISTRATOR}
               data-testid="reassign-start"
             >

@@ -5,15 +5,17 @@ import { Undo2 } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { formatByteRate, formatBytes, plural, unknown } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { countOwn } from "../topics/hidden-topics.ts";
+import { offerForce } from "./offer-force.ts";
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
@@ -29,14 +31,15 @@ export function useReassignments(): UseQueryResult<OngoingReassignments> {
 /** The progress of ongoing reassignments, with a button that cancels them or removes a leftover throttle. */
 export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingReassignments> }) {
   const { data } = query;
-  const cancel = useDialogMutation({
+  const cancel = useAction({
     refresh: ["reassignments"],
-    request: () => http.cancelReassignments(),
-    forced: () => http.cancelReassignments({ force: true }),
+    id: "reassignment.cancel",
+    request: (http, _, force: boolean) => http.cancelReassignments(force ? { force } : {}),
+    remedy: offerForce,
     done: ({ cancelled }) =>
       cancelled.length === 0 ? "Throttle removed" : `Cancelled the reassignment of ${countOwn(cancelled, "partition")}`,
-    onDone: () => undefined,
   });
+  const noQuorum = useNoQuorumReason();
   if (data === undefined || (data.partitions === 0 && data.throttled_topics.length === 0)) return null;
   const moving = countedWithInternal(data.partitions, data.internal_partitions ?? 0, "partition");
   const isMoving = data.partitions > 0;
@@ -47,8 +50,8 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
       aside={
         <ActionButton
           icon={<Undo2 aria-hidden size={13} />}
-          disabledReason={cancel.isPending ? "The request is in progress." : null}
-          onClick={() => cancel.mutate()}
+          disabledReason={noQuorum ?? cancel.blockedReason}
+          onClick={() => cancel.run(false)}
           requires={ADMINISTRATOR}
           data-testid="reassign-cancel"
         >

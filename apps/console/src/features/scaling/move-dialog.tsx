@@ -6,12 +6,11 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { http, liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { statusOf } from "../../rest/use-polled.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
 import { PlanError, PlanView, useForce } from "../reassign/plan-view.tsx";
@@ -43,17 +42,19 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
   const partitions = plan.data?.partitions ?? [];
   const force = useForce(plan.data);
   const body = { ...json, ...force.body };
-  const start = useDialogMutation({
+  const start = useAction({
     refresh: ["reassignments"],
-    request: () =>
-      removes
-        ? http.json("PUT", `/brokers/${broker}/drain`, { json: body })
-        : http.reassign({ partitions, ...body }, { dryRun: false }),
-    done: () => (removes ? `Draining broker ${broker}` : `Reassigning ${countOwn(partitions, "partition")}`),
-    onDone() {
+    id: "broker.move",
+    request: async (http) => {
+      const plan = await (removes
+        ? http.json<ReassignmentPlan>("PUT", `/brokers/${broker}/drain`, { json: body })
+        : http.reassign({ partitions, ...body }, { dryRun: false }));
       void follow(broker, removes ? () => removeIfDrained(broker, body) : electIfMoved);
-      onClose();
+      return plan;
     },
+    done: (started) =>
+      removes ? `Draining broker ${broker}` : `Reassigning ${countOwn(started.partitions, "partition")}`,
+    onDone: onClose,
     showsErrorInline: true,
   });
   const flags =
@@ -67,15 +68,12 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       width="wide"
       testId="move-dialog"
       onClose={onClose}
-      onSubmit={() => start.mutate()}
+      action={start}
+      onSubmit={start.run}
       submit={{
         children: removes ? "Drain and remove" : `Move ${countOwn(partitions, "partition")}`,
         requires: ADMINISTRATOR,
-        disabledReason: isEmpty
-          ? "There is no plan to run."
-          : start.isPending
-            ? "It is starting."
-            : (force.obstacle ?? throttleError),
+        disabledReason: isEmpty ? "There is no plan to run." : (force.obstacle ?? throttleError),
         "data-testid": "move-confirm",
       }}
     >
@@ -93,7 +91,6 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       {force.checkbox}
       {removes && keepsFiles && <Notice tone="warn">{CREDENTIALS_WARNING}</Notice>}
       <CommandLine command={`npx vitrine brokers ${removes ? `remove ${broker}` : "balance --execute"}${flags}`} />
-      <FormError error={start.error} />
     </FormDialog>
   );
 }

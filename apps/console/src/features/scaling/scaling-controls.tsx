@@ -8,27 +8,30 @@ import { useDenial } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { usePolled } from "../../rest/use-polled.ts";
 import { ActionButton } from "../../ui/button.tsx";
+import { offerForce } from "../reassign/offer-force.ts";
 import { remainingLabel, useReassignments } from "../reassign/reassignment-progress.tsx";
 import { MoveDialog } from "./move-dialog.tsx";
 
 /** Starts another broker, if this gateway controls the processes. */
 export function AddBrokerButton() {
-  const add = useDialogMutation({
-    request: () => http.json<{ id: number }>("POST", "/brokers"),
+  const add = useAction({
+    id: "broker.add",
+    request: (http) => http.json<{ id: number }>("POST", "/brokers"),
     done: ({ id }) => `Broker ${id} has joined. "Balance replicas" gives it its share.`,
-    onDone: () => undefined,
   });
+  const noQuorum = useNoQuorumReason();
   if (useClusterInfo()?.process_control !== true) return null;
   return (
     <ActionButton
       requires={ADMINISTRATOR}
       icon={<Plus aria-hidden size={13} />}
-      disabledReason={add.isPending ? "A broker is starting." : null}
-      onClick={() => add.mutate()}
+      disabledReason={noQuorum ?? add.blockedReason}
+      onClick={() => add.run()}
     >
       Add broker
     </ActionButton>
@@ -48,17 +51,19 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
   const isMoving = (useReassignments().data?.partitions ?? 0) > 0;
   const read = (signal: AbortSignal) => http.json<BrokerDrain>("GET", path, { signal });
   const drain = usePolled(["reassignments", path], read, (last) => last.state === "none" && !isMoving).last?.data;
-  const cancel = useDialogMutation({
+  const cancel = useAction({
     refresh: ["reassignments"],
-    request: () => http.json("DELETE", path),
-    forced: () => http.json("DELETE", path, { query: { force: 1 } }),
+    id: "broker.cancel-drain",
+    request: (http, _, isForced: boolean) => http.json("DELETE", path, isForced ? { query: { force: 1 } } : {}),
+    remedy: offerForce,
     done: () => `Broker ${id} accepts replicas again. "Balance replicas" restores its share.`,
-    onDone: () => undefined,
   });
+  const noQuorum = useNoQuorumReason();
   if (drain === undefined || drain.voter) return null;
   const button = (label: string, onClick: () => void, tone: "default" | "primary" = "default") => (
     <ActionButton
       requires={ADMINISTRATOR}
+      disabledReason={noQuorum}
       tone={tone}
       className="min-w-0"
       aria-label={`${label}: broker ${id}`}
@@ -79,7 +84,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
       {button("Remove", () => open(true))}
       {drain.state !== "none" && (
         <>
-          {button("Keep", () => cancel.mutate())}
+          {button("Keep", () => cancel.run(false))}
           <p className="text-xs tabular-nums" data-testid={`broker-${id}-drain`}>
             {drainText(drain)}
           </p>

@@ -6,10 +6,10 @@ import { onCluster } from "../../access/permission.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { colourShades } from "../../prefs/cluster-colours.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
 import { kafkaConfigs } from "../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -37,15 +37,21 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
   const [chosen, setChosen] = useState(colour ?? "");
   const wanted = { name: text.trim() || null, colour: (chosen || null) as ClusterColour | null };
   const isSame = wanted.name === name && wanted.colour === colour;
-  const mutation = useDialogMutation({
-    request: () => http.labelCluster(wanted),
-    done: () => (wanted.name === null ? "Cluster saved with its default name" : `Cluster saved as ${wanted.name}`),
-    onDone: () => {},
+  const save = useAction({
+    id: "cluster.label",
+    // Only the edited values, so that another user's change of the other one stays.
+    request: (http) =>
+      http.labelCluster({
+        ...(wanted.name !== name && { name: wanted.name }),
+        ...(wanted.colour !== colour && { colour: wanted.colour }),
+      }),
+    fields: { "/name": text },
+    done: (saved) => (saved.name === null ? "Cluster saved with its default name" : `Cluster saved as ${saved.name}`),
   });
-  const reason = isSame ? "No changes to save." : mutation.isPending ? "Saving." : null;
+  const reason = useNoQuorumReason() ?? (isSame ? "No changes to save." : save.blockedReason);
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason === null) mutation.mutate();
+    if (reason === null) save.run();
   };
   const settings = { "vitrine.cluster.name": wanted.name, "vitrine.cluster.colour": wanted.colour };
   return (
@@ -54,6 +60,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
         label="Name"
         help="Shown on every page, in the browser tab and in confirmation dialogs."
         className="field max-w-72"
+        error={save.fieldError("/name")}
         maxLength={60}
         value={text}
         onValue={setText}

@@ -24,16 +24,13 @@ test("each control stores its own preference, and an unknown time zone is not st
   expect([page.document.title, page.writes]).toEqual(["Settings · staging · Vitrine", []]);
 });
 
-test("the cluster's name and colour are saved together, once one of them has changed", async () => {
+test("the cluster's name and colour are saved only if they have changed", async () => {
   const page = await show(h(SettingsPage), { views, http: { "PATCH /cluster": {} } });
   expect(page.disabledReason("cluster-label-save")).toBe("No changes to save.");
   await page.click("setting-cluster-colour-none");
   await page.click("cluster-label-save");
   await page.fill("cluster-label-name", " production ");
   await page.click("cluster-label-save");
-  expect(page.writes.map(([, body]) => body)).toEqual([
-    { name: "staging", colour: null },
-    { name: "production", colour: null },
-  ]);
+  expect(page.writes.map(([, body]) => body)).toEqual([{ colour: null }, { name: "production", colour: null }]);
   expect(page.text("cluster-label-curl-kafka")).toMatch(/name=production --delete-config vitrine.cluster.colour$/);
 });

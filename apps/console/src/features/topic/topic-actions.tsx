@@ -3,9 +3,8 @@ import { useNavigate } from "@tanstack/react-router";
 import { Eraser, FileUp, Plus, Shuffle, SquareTerminal, Trash2, Waypoints } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
-import { plural } from "../../format/numbers.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useClusterInfo } from "../../live/selectors.ts";
+import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { ActionMenu, MenuItem, MenuSeparator } from "../../ui/action-menu.tsx";
 import { Button } from "../../ui/button.tsx";
 import { useViewState } from "../../url/use-search.ts";
@@ -15,6 +14,8 @@ import { DeleteRecordsDialog } from "./messages/delete-records-dialog.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
+
+const COMPACTED = "The topic is compacted: delete a key with a tombstone instead.";
 
 type DialogName = "add-partitions" | "delete-records" | "delete-topic";
 
@@ -28,11 +29,8 @@ interface TopicActionsProps {
 export function TopicActions({ topic, fields }: TopicActionsProps) {
   const navigate = useNavigate({ from: "/c/$id" });
   const [dialog, setDialog] = useState<DialogName | null>(null);
-  const hasNoQuorum = useClusterInfo()?.quorum.has === false;
   const internal = fields?.internal === true ? "Internal topics are managed by the cluster." : null;
-  const metadataLocked = hasNoQuorum
-    ? "No controller quorum: metadata cannot change until a majority is back."
-    : internal;
+  const metadataLocked = useNoQuorumReason() ?? internal;
   return (
     <>
       <Button
@@ -78,7 +76,7 @@ export function TopicActions({ topic, fields }: TopicActionsProps) {
           isDestructive
           icon={Eraser}
           onSelect={() => setDialog("delete-records")}
-          disabledReason={internal}
+          disabledReason={internal ?? (fields?.cleanup === "compact" ? COMPACTED : null)}
           requires={onTopic("DELETE", topic)}
           testId="delete-records"
         >
@@ -105,11 +103,7 @@ function TopicDialog({ name, topic, fields, onClose }: TopicActionsProps & { nam
   if (name === "delete-records") return <DeleteRecordsDialog topic={topic} onClose={onClose} />;
   if (name === "add-partitions")
     return <AddPartitionsDialog topic={topic} present={fields?.partitions ?? 1} onClose={onClose} />;
-  const what =
-    fields === null || fields.records === null
-      ? "All records"
-      : `Up to ${plural(fields.records, "record")} in ${plural(fields.partitions, "partition")}`;
-  return <DeleteTopicDialog topic={topic} what={what} onClose={onClose} />;
+  return <DeleteTopicDialog topic={topic} onClose={onClose} />;
 }
 
 /** The dialog's state is in the URL, so that other pages can link to it. */

@@ -111,7 +111,12 @@ test.each([
 });
 
 test("the dialogs change this topic, and a topic that stays absent is reported", async () => {
-  const page = await showTopic({}, { http: { "PATCH /topics/orders": {} } });
+  const partitions = Array.from({ length: 11 }, () => ({}));
+  const http = {
+    "PATCH /topics/orders": { partitions },
+    "DELETE /topics/orders?dry_run=1": { etag: '"e1"', records: 401, partitions, unavailable: [] },
+  };
+  const page = await showTopic({}, { http });
   await page.click("add-partitions");
   await page.fill("add-partitions-count", "11");
   expect(page.disabledReason("add-partitions-submit")).toMatch(/^Enter more than the current 11\./);
@@ -121,7 +126,11 @@ test("the dialogs change this topic, and a topic that stays absent is reported",
   expect(page.lines("delete-topic-dialog")[1]).toMatch(/^Up to 401 records in 11 partitions will be deleted/);
   await page.fill("delete-topic-typed", "orders");
   await page.click("delete-topic-confirm");
-  expect(page.writes).toEqual([["PATCH /topics/orders", { partitions: 14 }], ["DELETE /topics/orders"]]);
+  expect(page.writes).toEqual([
+    ["PATCH /topics/orders", { partitions: 14 }],
+    ["DELETE /topics/orders?dry_run=1"],
+    ["DELETE /topics/orders?max_records=401"],
+  ]);
   await page.push({ topics: topicsView() });
   expect(page.has("no-topic")).toBe(false);
   await page.pass(2_500);

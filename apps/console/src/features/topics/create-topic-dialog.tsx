@@ -1,22 +1,28 @@
-import { useMutation } from "@tanstack/react-query";
+import type { TopicDetail } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
-import { toast } from "sonner";
 import { refreshSession } from "../../access/session.ts";
 import { useCreateTopicRequirement } from "../../access/use-access.ts";
 import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
 import { commonSetting } from "../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
+import { topicPath } from "../../rest/deletion.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
-import { explain } from "../../rest/problem-error.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
 import { useTopicDefaults } from "./topic-defaults.ts";
+
+const FIELD_OF_ERROR: Readonly<Record<string, string>> = {
+  TOPIC_ALREADY_EXISTS: "/name",
+  INVALID_TOPIC_EXCEPTION: "/name",
+  INVALID_PARTITIONS: "/partitions",
+  INVALID_REPLICATION_FACTOR: "/replication",
+};
 
 /** The form that creates a topic, with the equivalent commands. Empty fields use the cluster defaults. */
 export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
@@ -25,7 +31,8 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   const defaults = useTopicDefaults();
   const info = useClusterInfo();
   const servers = useBootstrapServers();
-  const [form, setForm] = useState<NewTopic>(blankTopic);
+  const [typed, setTyped] = useState<NewTopic>(blankTopic);
+  const form = { ...typed, name: typed.name.trim() };
   const [touched, setTouched] = useState(false);
   const known = useMemo(() => ({ brokers: info?.counts.brokers ?? 0, topics: new Set(names) }), [info, names]);
   const errors = checkNewTopic(form, known);
@@ -38,27 +45,28 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
     ...(Object.keys(body).length === 0 ? {} : { json: body }),
   });
   const helpText = (name: string, typed: string) => describeNewSetting(name, typed, { defaults, form });
-  const create = useMutation({
-    mutationFn: () => http.createTopic(form.name, body),
-    onSuccess: async () => {
+  const create = useAction({
+    id: "topic.create",
+    request: async (http) => {
+      const created = await http.json<TopicDetail>("PUT", topicPath(form.name), { json: body, ifNoneMatch: "*" });
       // An attached cluster reports the user's permissions on a topic only once it exists.
       await refreshSession();
-      toast.success(`Topic ${form.name} was created`);
-      void navigate({ to: "/c/$id/topics/$topic", params: { topic: form.name } });
+      return created;
     },
-    onError: (error) => {
-      const { title, text } = explain(error);
-      toast.error(`Topic ${form.name}: ${title}`, { description: text });
-    },
+    done: ({ name }) => `Topic ${name} was created`,
+    onDone: ({ name: topic }) => void navigate({ to: "/c/$id/topics/$topic", params: { topic } }),
+    fields: { "/name": form.name, "/partitions": form.partitions, "/replication": form.replication },
+    fieldOf: ({ status, kafka_error: error }) => (status === 412 ? "/name" : (FIELD_OF_ERROR[error ?? ""] ?? null)),
   });
   const field = (name: keyof NewTopic) => ({
-    value: form[name],
-    error: shown[name],
-    onChange: (event: { target: { value: string } }) => setForm({ ...form, [name]: event.target.value }),
+    value: typed[name],
+    // The new topic is in the list before its request has returned.
+    error: create.isPending ? null : (shown[name] ?? create.fieldError(`/${name}`)),
+    onValue: (value: string) => setTyped({ ...typed, [name]: value }),
   });
   const submit = () => {
     setTouched(true);
-    if (Object.keys(errors).length === 0) create.mutate();
+    if (Object.keys(errors).length === 0) create.run();
   };
   return (
     <FormDialog
@@ -71,9 +79,9 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         children: create.isPending ? "Creating" : "Create",
         mutates: true,
         requires,
-        disabledReason: create.isPending ? "The topic is being created." : null,
         "data-testid": "create-topic-submit",
       }}
+      action={create}
       onSubmit={submit}
     >
       <InputField label="Name" autoFocus {...field("name")} placeholder="orders" data-testid="create-topic-name" />

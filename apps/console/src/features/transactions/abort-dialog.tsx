@@ -1,9 +1,7 @@
 import type { AbortHangingReply, AbortTransactionReply } from "@vitrine/api";
-import { useQuery } from "@tanstack/react-query";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 /** A transaction that a coordinator knows, or a hanging transaction in one partition. */
@@ -11,19 +9,17 @@ export type AbortTarget =
   | { readonly kind: "transaction"; readonly id: string }
   | { readonly kind: "hanging"; readonly topic: string; readonly partition: number; readonly producer: number };
 
+type AbortReply = (AbortTransactionReply | AbortHangingReply) & { readonly etag?: string };
+
 /** Confirms aborting a transaction, and shows the impact that the server reports. */
 export function AbortDialog({ what, onClose }: { what: AbortTarget; onClose: () => void }) {
   const { name, noun, path, title } = describeTarget(what);
-  const preview = useQuery({
-    queryKey: ["abort", path],
-    queryFn: () => abort(what, true),
-    staleTime: 0,
-    gcTime: 0,
-  });
-  const mutation = useDialogMutation({
+  const abort = useAction({
+    id: "transaction.abort",
+    preview: { key: [path], read: (signal) => http.json<AbortReply>("POST", path, { query: { dry_run: 1 }, signal }) },
+    request: (http, { etag }) => http.json<AbortReply>("POST", path, etag === undefined ? {} : { ifMatch: etag }),
+    done: ({ verdict }) => `${title}: ${verdict}`,
     refresh: ["producers"],
-    request: () => abort(what, false),
-    done: () => `${title}: done`,
     onDone: onClose,
   });
   return (
@@ -33,31 +29,18 @@ export function AbortDialog({ what, onClose }: { what: AbortTarget; onClose: () 
       title={title}
       description="read_committed consumers never see the transaction's records and continue after them."
       confirm="Abort transaction"
-      blocked={preview.isPending ? "Checking the impact." : null}
-      mutation={mutation}
+      action={abort}
       command={curl({ method: "POST", path })}
       testId="abort"
       onClose={onClose}
     >
-      {preview.data && (
+      {abort.preview && (
         <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm first-letter:uppercase" data-testid="abort-verdict">
-          {preview.data.verdict}.
-        </p>
-      )}
-      {preview.isError && (
-        <p role="alert" className="rounded-md bg-bad-soft px-3 py-2.5 text-sm" data-testid="abort-error">
-          <span className="font-medium text-bad">{explain(preview.error).title}: </span>
-          {explain(preview.error).text}
+          {abort.preview.verdict}.
         </p>
       )}
     </TypedConfirmDialog>
   );
-}
-
-function abort(what: AbortTarget, dryRun: boolean): Promise<AbortTransactionReply | AbortHangingReply> {
-  return what.kind === "transaction"
-    ? http.abortTransaction(what.id, { dryRun })
-    : http.abortHanging(what.topic, what.partition, what.producer, { dryRun });
 }
 
 function describeTarget(what: AbortTarget): { name: string; noun: string; path: string; title: string } {

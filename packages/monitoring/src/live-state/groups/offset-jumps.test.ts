@@ -59,6 +59,20 @@ test("V1: after a rewind, the rate counts from there", () => {
   expect(partition()).toMatchObject({ verdict: "rewound", rate: expect.closeTo(10, -0.5) });
 });
 
+test("V1: a group that is reset to the start and then to the end is neither rewound nor consuming", () => {
+  const { live, pass, consumer } = keepingUp();
+  consumer.leave();
+  pass(15);
+  consumer.commit(0, 0);
+  pass(2);
+  expect(consumer.row().verdict).toBe("rewound");
+  // No more records arrive.
+  consumer.commit(1_047, 1_047);
+  vi.advanceTimersByTime(1_000);
+  live.second();
+  expect(consumer.row()).toMatchObject({ lag: 0, verdict_text: "Idle: no consumers and no lag" });
+});
+
 test("V14: a jump past the end is neither keeping up nor progress", () => {
   const { pass, consumer, partition } = keepingUp();
   consumer.commit(5_000, 1_030);

@@ -5,7 +5,7 @@ import { Pencil, RotateCcw, Settings2 } from "lucide-react";
 import { useMemo, useState } from "react";
 import { topicColumns } from "@vitrine/api";
 import { onTopic, type Requirement } from "../../../access/permission.ts";
-import { useRow } from "../../../live/selectors.ts";
+import { useFreshness, useRow } from "../../../live/selectors.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
@@ -17,13 +17,19 @@ import { useViewState } from "../../../url/use-search.ts";
 import { EditConfigDialog } from "./edit-config-dialog.tsx";
 import { CommonSettings } from "./common-settings.tsx";
 
+const POLL_MS = 2_000;
+
 /** Every topic setting with its value, source and description. */
 export function ConfigTab({ topic }: { topic: string }) {
   const [search, change] = useViewState();
   const [editing, setEditing] = useState<{ entry: ConfigEntry; reset: boolean } | null>(null);
+  const isLive = useFreshness() === "live";
   const config = useQuery({
     queryKey: ["topic", topic, "config"],
     queryFn: () => http.topicConfig(topic),
+    refetchInterval: isLive ? POLL_MS : false,
+    staleTime: 0,
+    networkMode: "always",
   });
   const row = useRow("topics", topic);
   const entries = useMemo(() => new Map((config.data?.data ?? []).map((entry) => [entry.name, entry])), [config.data]);
@@ -35,7 +41,8 @@ export function ConfigTab({ topic }: { topic: string }) {
   const linked = entries.get(search["edit"] ?? "");
   const requires = useMemo(() => onTopic("ALTER_CONFIGS", topic), [topic]);
   const actions = (entry: ConfigEntry) => <EditButtons entry={entry} requires={requires} onEdit={setEditing} />;
-  if (config.isError)
+  // An open dialog stays, and shows the errors of its own requests.
+  if (config.isError && editing === null && linked === undefined)
     return (
       <Panel>
         <EmptyState
@@ -67,7 +74,7 @@ export function ConfigTab({ topic }: { topic: string }) {
         <EditConfigDialog
           topic={topic}
           context={context}
-          entry={editing.entry}
+          entry={entries.get(editing.entry.name) ?? editing.entry}
           reset={editing.reset}
           onClose={() => setEditing(null)}
         />

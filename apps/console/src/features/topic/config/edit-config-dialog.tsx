@@ -1,18 +1,23 @@
-import type { ConfigEntry } from "@vitrine/api";
+import type { ConfigEntry, ConfigList } from "@vitrine/api";
+import { useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import { settingError, settingValue, type TopicContext } from "../../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
+import { useNoQuorumReason } from "../../../nodes/no-quorum.ts";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
+import { type ConfigDeletion, noMoreThan, previewConfig, topicPath } from "../../../rest/deletion.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { useAction } from "../../../rest/use-action.ts";
+import { statusOf } from "../../../rest/use-polled.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
+import { Notice } from "../../../ui/notice.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { RetentionReaders } from "../affected-resources.tsx";
-import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
+import { RetentionLossNote } from "./retention-loss.tsx";
 
 /** Changes or resets one setting, and previews the records that a shorter retention would delete. */
 export function EditConfigDialog({
@@ -25,6 +30,7 @@ export function EditConfigDialog({
 }: {
   topic: string;
   context: TopicContext;
+  /** From the query of the topic's config, which the dialog keeps current. */
   entry: ConfigEntry;
   /** The field's initial value, instead of the current one. */
   proposed?: string | undefined;
@@ -32,28 +38,37 @@ export function EditConfigDialog({
   onClose: () => void;
 }) {
   const { name } = entry;
-  const [typed, setTyped] = useState(proposed ?? entry.value ?? "");
+  const queries = useQueryClient();
+  const [opened] = useState(entry.value);
+  const [edited, setTyped] = useState(proposed);
+  const typed = edited ?? entry.value ?? "";
   const servers = useBootstrapServers();
+  const noQuorum = useNoQuorumReason();
   const value = reset ? null : settingValue(name, typed);
   const isSame = reset ? entry.source !== "topic" : value === entry.value;
-  const loss = useRetentionLoss(topic, name, isSame || settingError(name, typed) !== null ? "" : value);
-  const lost = loss.state === "known" ? loss.loss.records : 0;
+  const obstacle = isSame ? "No changes to save." : reset ? null : settingError(name, typed);
   const change = { [name]: value };
-  const mutation = useDialogMutation({
-    refresh: ["topic", topic],
-    request: () => http.setTopicConfig(topic, change),
-    done: () => (reset ? `Reset ${name} of ${topic} to its default` : `Set ${name} of ${topic} to ${value}`),
+  const save = useAction<ConfigList, ConfigDeletion | null>({
+    id: "topic.configure",
+    preview: {
+      key: [topic, change, obstacle],
+      read: async (signal, previous) => {
+        const found = obstacle === null ? await previewConfig(topic, change, signal, previous ?? undefined) : null;
+        // After the dry run, so that its ETag covers no change that the dialog does not show.
+        await queries.refetchQueries({ queryKey: ["topic", topic, "config"] }, { throwOnError: true });
+        return found;
+      },
+    },
+    request: (http, confirmed) =>
+      http.json("PATCH", `${topicPath(topic)}/config`, { json: change, ...noMoreThan(confirmed!) }),
+    done: ({ data: [saved] }) =>
+      reset ? `Reset ${name} of ${topic} to its default` : `Set ${name} of ${topic} to ${saved?.value ?? value}`,
     onDone: onClose,
+    refresh: ["topic", topic],
   });
-  const reason = isSame
-    ? "No changes to save."
-    : !reset && settingError(name, typed) !== null
-      ? settingError(name, typed)
-      : mutation.isPending
-        ? "Saving."
-        : loss.state === "loading"
-          ? "Still counting the records that this change would delete."
-          : null;
+  const { would_delete: loss = null, affected, limit = null, records = 0 } = save.preview ?? {};
+  const lost = limit ?? records;
+  const rejection = !reset && statusOf(save.previewError) === 422 ? explain(save.previewError).text : null;
   const submitLabel = reset ? "Reset to default" : "Save";
   return (
     <FormDialog
@@ -65,11 +80,17 @@ export function EditConfigDialog({
         children: lost > 0 ? `${submitLabel} and delete up to ${plural(lost, "record")}` : submitLabel,
         requires: onTopic("ALTER_CONFIGS", topic),
         tone: lost > 0 ? "danger" : "primary",
-        disabledReason: reason,
+        disabledReason: noQuorum ?? obstacle ?? rejection,
         "data-testid": "config-save",
       }}
-      onSubmit={() => mutation.mutate()}
+      action={rejection === null ? save : { ...save, previewError: null }}
+      onSubmit={save.run}
     >
+      {entry.value !== opened && !save.isPending && (
+        <Notice tone="warn" testId="config-changed">
+          Another user has changed this setting from {opened || "none"} to {entry.value || "none"}.
+        </Notice>
+      )}
       {reset ? (
         <p className="text-sm text-ink-2">
           The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default
@@ -81,12 +102,13 @@ export function EditConfigDialog({
           type={entry.type}
           value={typed}
           topic={context}
+          rejection={rejection}
           onChange={setTyped}
           testId="config-value"
         />
       )}
-      <RetentionLossNote found={loss} />
-      {loss.state === "known" && loss.affected && <RetentionReaders affected={loss.affected} />}
+      {loss && <RetentionLossNote loss={loss} limit={limit} />}
+      {affected && <RetentionReaders affected={affected} />}
       <ShellCommands
         curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
         kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}

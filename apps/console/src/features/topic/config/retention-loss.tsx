@@ -1,53 +1,11 @@
-import type { AffectedReaders, WouldDelete } from "@vitrine/api";
-import { useQuery } from "@tanstack/react-query";
-import { useDeferredValue } from "react";
+import type { WouldDelete } from "@vitrine/api";
 import { formatBytes, formatInteger, plural } from "../../../format/numbers.ts";
-import { http } from "../../../rest/http.ts";
-import { explain } from "../../../rest/problem-error.ts";
 
-const retention = ["retention.ms", "retention.bytes", "cleanup.policy"];
 const shownMax = 8;
 
-export type RetentionLoss =
-  | { readonly state: "none" }
-  | { readonly state: "loading" }
-  | { readonly state: "rejected"; readonly message: string }
-  | { readonly state: "known"; readonly loss: WouldDelete; readonly affected: AffectedReaders | undefined };
-
-/** Previews the records that a setting would delete. The state is "none" for settings that cannot delete records. */
-export function useRetentionLoss(topic: string, name: string, value: string | null): RetentionLoss {
-  const deferred = useDeferredValue(value);
-  const isRetention = retention.includes(name);
-  const preview = useQuery({
-    queryKey: ["retention", topic, name, deferred],
-    queryFn: () => http.previewTopicConfig(topic, { [name]: deferred }),
-    enabled: isRetention && deferred !== "",
-    staleTime: 5_000,
-    retry: false,
-  });
-  if (!isRetention || deferred === "") return { state: "none" };
-  if (preview.isError) return { state: "rejected", message: explain(preview.error).text };
-  if (preview.data === undefined || deferred !== value) return { state: "loading" };
-  const { would_delete: loss, affected } = preview.data;
-  return loss === null ? { state: "none" } : { state: "known", loss, affected };
-}
-
 /** How many records a setting deletes as soon as it is saved, and in which partitions. */
-export function RetentionLossNote({ found }: { found: RetentionLoss }) {
-  if (found.state === "none") return null;
-  if (found.state === "loading")
-    return (
-      <p className="text-sm text-ink-3" data-testid="retention-loss" data-records="">
-        Counting the records that this change would delete.
-      </p>
-    );
-  if (found.state === "rejected")
-    return (
-      <p role="alert" className="rounded-md bg-bad-soft px-3 py-2.5 text-sm" data-testid="retention-refused">
-        {found.message}
-      </p>
-    );
-  const { records, bytes, partitions, unavailable } = found.loss;
+export function RetentionLossNote({ loss, limit }: { loss: WouldDelete; limit: number | null }) {
+  const { records, bytes, partitions, unavailable } = loss;
   const missing =
     unavailable.length === 0 ? null : `The count excludes ${plural(unavailable.length, "unavailable partition")}.`;
   if (records === 0 && unavailable.length > 0)
@@ -65,7 +23,7 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
   return (
     <div className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="retention-loss" data-records={records}>
       <p className="font-medium">
-        Saving immediately deletes up to {plural(records, "record")}
+        Saving immediately deletes up to {plural(limit ?? records, "record")}
         {bytes === null ? "" : ` (${formatBytes(bytes)})`}. {missing}
       </p>
       <table className="mt-2 w-full num">

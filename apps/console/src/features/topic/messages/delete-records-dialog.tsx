@@ -1,78 +1,66 @@
-import { partitionColumns } from "@vitrine/api";
+import type { DeleteRecordsReply, EmptyTopicReply } from "@vitrine/api";
 import { useState } from "react";
 import { formatInteger, plural } from "../../../format/numbers.ts";
-import { useLiveView, useRow, useRowKeys, useRows } from "../../../live/selectors.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
+import { noMoreThan, previewDelete, type RecordsDeletion, topicPath } from "../../../rest/deletion.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
-import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../../rest/use-action.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";
 import { parseInteger } from "../../../url/search.ts";
 
 const ALL = "all";
 
+function offsetError(before: number | null, { log_start: start, end }: RecordsDeletion["partitions"][number]) {
+  if (before === null) return "Enter an integer.";
+  if (before <= start) return `The log already starts at offset ${formatInteger(start)}.`;
+  return before > end ? `Records beyond the high watermark (${formatInteger(end)}) cannot be deleted.` : null;
+}
+
 /** Advances the log start offset of one partition or of all. */
 export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose: () => void }) {
-  const view = `topic:${topic}`;
-  useLiveView(view);
-  const partitions = useRowKeys(view).toSorted((a, b) => Number(a) - Number(b));
   const [partition, setPartition] = useState("0");
   const [text, setText] = useState("");
-  const isAll = partition === ALL;
-  const rows = useRows(view);
-  const recordCount = rows.reduce(
-    (sum, one) => sum + partitionColumns.get(one, "hw") - partitionColumns.get(one, "log_start"),
-    0,
-  );
-  const row = useRow(view, partition);
-  const start = row ? partitionColumns.get(row, "log_start") : 0;
-  const end = row ? partitionColumns.get(row, "hw") : Number.MAX_SAFE_INTEGER;
-  const before = text === "" ? null : parseInteger(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
-  const error =
-    text === ""
-      ? null
-      : before === null
-        ? "Enter an integer."
-        : before <= start
-          ? `The log already starts at offset ${formatInteger(start)}.`
-          : before > end
-            ? `Records beyond the high watermark (${formatInteger(end)}) cannot be deleted.`
-            : null;
-  const isReady = isAll || (before !== null && error === null);
   const servers = useBootstrapServers();
-  const where = isAll ? "" : `/partitions/${partition}`;
-  const path = `/topics/${encodeURIComponent(topic)}${where}/records${isAll ? "" : `?before=${before ?? end}`}`;
+  const isAll = partition === ALL;
+  const before = parseInteger(text.trim(), { min: 0, max: Number.MAX_SAFE_INTEGER });
+  const allPath = `${topicPath(topic)}/records`;
+  const path = isAll ? allPath : `${topicPath(topic)}/partitions/${partition}/records?before=${before ?? "OFFSET"}`;
+  const remove = useAction<DeleteRecordsReply | EmptyTopicReply, RecordsDeletion>({
+    id: "topic.delete-records",
+    preview: { key: [topic], read: (signal, previous) => previewDelete(allPath, signal, previous) },
+    request: (http, confirmed) =>
+      http.json("DELETE", path, isAll ? noMoreThan(confirmed) : { ifMatch: confirmed.etag }),
+    done: (reply) =>
+      "partition" in reply
+        ? `${topic}-${reply.partition} now starts at ${formatInteger(reply.log_start)}`
+        : `Deleted all records of ${topic}`,
+    onDone: onClose,
+    refresh: ["topic", topic],
+  });
+  const { partitions: logs = [], unavailable = [], limit = null, records = null } = remove.preview ?? {};
+  const partitions = Array.from({ length: Math.max(1, logs.length + unavailable.length) }, (_, at) => String(at));
+  const log = logs.find((one) => String(one.partition) === partition);
+  const error = text === "" || log === undefined ? null : offsetError(before, log);
+  const count = isAll ? limit : log === undefined || before === null || error !== null ? null : before - log.log_start;
+  const leaderless = unavailable.find((one) => isAll || String(one) === partition);
   const deletions = isAll
     ? partitions.map((one) => ({ topic, partition: Number(one), before: -1 }))
-    : [{ topic, partition: Number(partition), before: before ?? end }];
-  const mutation = useDialogMutation({
-    refresh: ["topic", topic],
-    request: async () => {
-      if (!isAll) {
-        const { log_start: from } = await http.deleteRecords(topic, Number(partition), before ?? start);
-        return `${topic}-${partition} now starts at ${formatInteger(from)}`;
-      }
-      await http.emptyTopic(topic);
-      return `Deleted all records of ${topic}`;
-    },
-    done: (message) => message,
-    onDone: onClose,
-  });
+    : [{ topic, partition: Number(partition), before: before ?? log?.end ?? -1 }];
   return (
     <TypedConfirmDialog
       name={topic}
       noun="topic"
       title={`Delete records from ${topic}`}
       description="Advances the log start offset. Earlier records are permanently deleted from all replicas."
-      confirm={
-        isAll || (before !== null && error === null)
-          ? `Delete up to ${plural(isAll ? recordCount : before! - start, "record")}`
-          : "Delete records"
+      confirm={count === null ? "Delete records" : `Delete up to ${plural(count, "record")}`}
+      blocked={
+        leaderless !== undefined
+          ? `The leader of partition ${leaderless} is not responding.`
+          : (remove.blockedReason ?? (count === null ? "Enter an offset." : null))
       }
-      blocked={isReady ? null : "Enter an offset."}
-      mutation={mutation}
+      action={remove}
       command={curl({ method: "DELETE", path })}
       kafka={kafkaDeleteRecords(servers, deletions)}
       testId="delete-records"
@@ -84,10 +72,8 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           label="Partition"
           help={
             isAll
-              ? `${plural(recordCount, "offset")} in total`
-              : row
-                ? `Start offset ${formatInteger(start)}, end offset ${formatInteger(end)}`
-                : undefined
+              ? records !== null && `${plural(records, "offset")} in total`
+              : log && `Start offset ${formatInteger(log.log_start)}, end offset ${formatInteger(log.end)}`
           }
           value={partition}
           onValue={setPartition}
@@ -103,7 +89,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
             inputMode="numeric"
             value={text}
             onValue={setText}
-            placeholder={end === Number.MAX_SAFE_INTEGER ? "" : String(end)}
+            placeholder={log && String(log.end)}
             data-testid="delete-records-before"
           />
         )}

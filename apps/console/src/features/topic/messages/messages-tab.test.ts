@@ -215,8 +215,19 @@ test("fields, headers and the parts of a group record get columns of their own",
 test("records are deleted within the bounds of the chosen partition, or from all partitions", async () => {
   const dialog = h(DeleteRecordsDialog, { topic: "orders", onClose() {} });
   const page = await show(dialog, {
-    views: { ...views, ...partitions(210) },
-    http: { "DELETE /topics/orders/partitions/1/records": { log_start: 230 } },
+    views,
+    http: {
+      "DELETE /topics/orders/partitions/1/records": { partition: 1, log_start: 230 },
+      "DELETE /topics/orders/records?dry_run=1": {
+        etag: '"e1"',
+        records: 540,
+        partitions: [
+          { partition: 0, log_start: 0, end: 500 },
+          { partition: 1, log_start: 210, end: 250 },
+        ],
+        unavailable: [],
+      },
+    },
   });
   await page.fill("delete-records-typed", "orders");
   await page.fill("delete-records-partition", "1");
@@ -235,8 +246,9 @@ test("records are deleted within the bounds of the chosen partition, or from all
   await page.fill("delete-records-partition", "all");
   await page.click("Delete up to 540 records");
   expect(page.writes.flat()).toEqual([
+    "DELETE /topics/orders/records?dry_run=1",
     "DELETE /topics/orders/partitions/1/records?before=230",
-    "DELETE /topics/orders/records",
+    "DELETE /topics/orders/records?max_records=540",
   ]);
 });
 

@@ -136,7 +136,12 @@ function ScanButton({ scan, isLatestPerKey }: { scan: ReturnType<typeof useTopic
       </Button>
     );
   const startsOver = isLatestPerKey && (state !== "limit" || keyLimitOf(scan.search) !== null);
-  if (state === "done" && !startsOver) return null;
+  if (state === "done" && !startsOver)
+    return (
+      <Button size="small" icon={<RefreshCw aria-hidden size={12} />} onClick={scan.restart} data-testid="search-again">
+        Search again
+      </Button>
+    );
   const Icon = startsOver ? RefreshCw : Play;
   const continueLabel = state === "limit" ? "Find more" : "Resume";
   return (

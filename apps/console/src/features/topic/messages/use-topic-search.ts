@@ -116,13 +116,17 @@ export function useTopicSearch(query: Search) {
     });
   }, [query]);
 
-  useEffect(() => {
+  const restart = useCallback(() => {
     position.current = { cursor: null, looked: 0 };
     latestLimit.current = latestLimits.first;
     setSearch(empty);
     resume();
-    return () => running.current?.abort();
   }, [resume]);
+
+  useEffect(() => {
+    restart();
+    return () => running.current?.abort();
+  }, [restart]);
 
   const stop = useCallback(() => {
     running.current?.abort();
@@ -132,7 +136,7 @@ export function useTopicSearch(query: Search) {
     if (search.state === "limit") latestLimit.current = latestLimits.max;
     resume();
   };
-  return { search, stop, resume: more };
+  return { search, stop, resume: more, restart };
 }
 
 function errorMessageOf({ title, detail }: Problem): { title: string; text: string } {

@@ -8,7 +8,7 @@ import { FormDialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { parseInteger } from "../../../url/search.ts";
-import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../../rest/use-action.ts";
 
 const partitionsMax = 10_000;
 
@@ -24,17 +24,20 @@ export function AddPartitionsDialog({
 }) {
   const servers = useBootstrapServers();
   const [text, setText] = useState(String(present + 1));
-  const count = parseInteger(text, { min: 1, max: partitionsMax });
+  const count = parseInteger(text.trim(), { min: 1, max: partitionsMax });
   const error =
     count === null
       ? `Enter an integer up to ${partitionsMax.toLocaleString("en-US")}.`
       : count <= present
         ? `Enter more than the current ${present}. The partition count can only increase.`
         : null;
-  const mutation = useDialogMutation({
+  const add = useAction({
+    id: "topic.add-partitions",
     refresh: ["topic", topic],
-    request: () => http.setPartitions(topic, count ?? present),
-    done: () => `Topic ${topic} now has ${plural(count ?? 0, "partition")}`,
+    request: (http) => http.setPartitions(topic, count ?? present),
+    fields: { "/partitions": text },
+    fieldOf: (problem) => (problem.kafka_error === "INVALID_PARTITIONS" ? "/partitions" : null),
+    done: ({ partitions }) => `Topic ${topic} now has ${plural(partitions.length, "partition")}`,
     onDone: onClose,
   });
   const added = count !== null && count > present ? plural(count - present, "partition") : "";
@@ -45,11 +48,12 @@ export function AddPartitionsDialog({
       description="New records may go to a different partition than existing records with the same key."
       testId="add-partitions-dialog"
       submit={{ children: `Add ${added}`, disabledReason: error, "data-testid": "add-partitions-submit" }}
-      onSubmit={() => !mutation.isPending && mutation.mutate()}
+      action={add}
+      onSubmit={add.run}
     >
       <InputField
         label="New partition count"
-        error={error}
+        error={error ?? add.fieldError("/partitions")}
         autoFocus
         inputMode="numeric"
         className="field w-32"

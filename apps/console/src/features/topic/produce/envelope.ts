@@ -1,4 +1,4 @@
-import { isUntouched, newPart, type Part, partError } from "./draft-part.ts";
+import { isUntouched, newPart, type Part, partError, type SchemaChoice } from "./draft-part.ts";
 
 /** The raw input of the produce form. */
 export interface Draft {
@@ -7,6 +7,8 @@ export interface Draft {
   readonly value: Part;
   /** Empty: the partitioner decides. */
   readonly partition: string;
+  /** The partition of the record that is being edited, until the user chooses one. */
+  readonly sourcePartition?: string | null;
   /** The record that is being edited, `orders-2 at offset 17`; null: a new one. */
   readonly source: string | null;
 }
@@ -18,6 +20,24 @@ export const blankDraft: Draft = {
   partition: "",
   source: null,
 };
+
+/** A copy stays in its record's partition only while it has the same key. Another key has a partition of its own. */
+export function withKey(draft: Draft, key: Part): Draft {
+  const { sourcePartition = null } = draft;
+  if (sourcePartition === null) return { ...draft, key };
+  return { ...draft, key, partition: isUntouched(key) ? sourcePartition : "" };
+}
+
+/** A new draft starts with the topic's value schema, and a part in the format `schema` with the topic's own. */
+export function withTopicSchemas(draft: Draft, topic: string, schemas: readonly SchemaChoice[]): Draft {
+  const preselected = (name: "key" | "value"): Part => {
+    const part = draft[name];
+    const schema = schemas.find(({ subject }) => subject === `${topic}-${name}`);
+    if (schema === undefined || part.schema !== null) return part;
+    return part === blankDraft.value || part.format === "schema" ? { ...part, format: "schema", schema } : part;
+  };
+  return { ...draft, key: preselected("key"), value: preselected("value") };
+}
 
 export interface DraftErrors {
   readonly value: string | null;

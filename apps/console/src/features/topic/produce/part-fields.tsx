@@ -67,20 +67,8 @@ export function SchemaSelect({
   label,
   subject,
 }: PartProps & { label: string; subject: string }) {
-  const subjects = useQuery({
-    queryKey: ["schema-choices"],
-    queryFn: ({ signal }) => readSubjects(signal),
-    staleTime: 0,
-  });
-  const latest = (subjects.data ?? [])
-    .map(({ id, schemaType: type = "AVRO", subject: name, version }): SchemaChoice => ({
-      id,
-      type,
-      subject: name,
-      version,
-      message: "",
-    }))
-    .toSorted((a, b) => Number(b.subject === subject) - Number(a.subject === subject));
+  const subjects = useSchemaChoices();
+  const latest = subjects.choices.toSorted((a, b) => Number(b.subject === subject) - Number(a.subject === subject));
   const { schema } = part;
   const choices = new Map(
     [part.original?.schema, ...latest, schema].flatMap((one) => (one ? [[nameOf(one), one] as const] : [])),
@@ -89,8 +77,8 @@ export function SchemaSelect({
     <div className="grid gap-x-4 gap-y-1.5 sm:grid-cols-2">
       <SelectField
         label={label}
-        error={subjects.isError ? explain(subjects.error).text : null}
-        help={subjects.data?.length === 0 ? "No schema is registered yet." : undefined}
+        error={subjects.error !== null ? explain(subjects.error).text : null}
+        help={subjects.isLoaded && latest.length === 0 ? "No schema is registered yet." : undefined}
         value={schema === null ? "" : nameOf(schema)}
         onValue={(value) => {
           const chosen = choices.get(value);
@@ -125,4 +113,21 @@ function nameOf({ subject, version }: SchemaChoice): string {
 export function PartWarning({ part }: { part: Part }) {
   const warning = part.original?.warning ?? null;
   return warning === null ? null : <p className="text-xs text-warn">{warning}</p>;
+}
+
+/** The latest version of each subject. */
+export function useSchemaChoices() {
+  const { data, error } = useQuery({
+    queryKey: ["schema-choices"],
+    queryFn: ({ signal }) => readSubjects(signal),
+    staleTime: 0,
+  });
+  const choices = (data ?? []).map(({ id, schemaType: type = "AVRO", subject, version }): SchemaChoice => ({
+    id,
+    type,
+    subject,
+    version,
+    message: "",
+  }));
+  return { choices, error, isLoaded: data !== undefined };
 }

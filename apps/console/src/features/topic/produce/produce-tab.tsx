@@ -1,22 +1,21 @@
-import { useMutation } from "@tanstack/react-query";
 import { Plus, Send, X } from "lucide-react";
 import type { FormEvent, KeyboardEvent } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { useDenial } from "../../../access/use-access.ts";
 import { useReadOnlyReason } from "../../../clusters/read-only.tsx";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
+import { useAction } from "../../../rest/use-action.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Field, SelectField } from "../../../ui/field.tsx";
 import { Notice } from "../../../ui/notice.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
-import { blankDraft, checkDraft, envelopeText, isCopy } from "./envelope.ts";
+import { blankDraft, checkDraft, envelopeText, isCopy, withKey, withTopicSchemas } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
 import { addReceipt, saveProduceState, useProduceState } from "./produce-state.ts";
-import { FormatSelect, PartText, PartWarning, SchemaSelect } from "./part-fields.tsx";
+import { FormatSelect, PartText, PartWarning, SchemaSelect, useSchemaChoices } from "./part-fields.tsx";
 import { Receipts } from "./produce-receipts.tsx";
 import { encodePart, withEncoded } from "./record-draft.ts";
 import { useEncodedPart } from "./use-encoded-part.ts";
@@ -34,7 +33,8 @@ const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
 
 /** Produces one record at a time, and shows the result and the equivalent curl command. */
 export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
-  const { draft, acks, receipts } = useProduceState(topic);
+  const { draft: saved, acks, receipts } = useProduceState(topic);
+  const draft = withTopicSchemas(saved, topic, useSchemaChoices().choices);
   const setDraft = (typed: Draft) => saveProduceState(topic, { draft: typed });
   const errors = checkDraft(draft);
   const key = useEncodedPart(topic, draft, "key");
@@ -60,11 +60,12 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
     if ("fault" in result) throw new Error(`Nothing was sent: ${result.fault}`);
     return result;
   };
-  const produce = async () =>
-    http.produce(topic, envelopeText(withEncoded(draft, await encoded("key"), await encoded("value"))), query);
-  const send = useMutation({
-    mutationFn: async () => {
+  const send = useAction({
+    id: "records.produce",
+    request: async (http) => {
       const started = performance.now();
+      const produce = async () =>
+        http.produce(topic, envelopeText(withEncoded(draft, await encoded("key"), await encoded("value"))), query);
       const outcome = await produce().then(
         (reply) => ({
           ok: true as const,
@@ -74,14 +75,15 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
       );
       return { outcome, at: Date.now(), tookMs: performance.now() - started };
     },
-    onSuccess: (receipt) => addReceipt(topic, receipt),
+    done: () => null,
+    onDone: (receipt) => addReceipt(topic, receipt),
   });
   const denial = useDenial(onTopic("WRITE", topic));
   const reason =
     useReadOnlyReason() ?? denial ?? errors.key ?? errors.headers ?? errors.value ?? key.error ?? value.error;
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason === null && !send.isPending) send.mutate();
+    if (reason === null) send.run();
   };
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) submit(event);
@@ -93,11 +95,8 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
     });
   // Emptying the field means no key; an empty key is chosen with the format Text.
   const typeKey = (typed: Part) =>
-    setDraft({
-      ...draft,
-      key: typed.format === "text" && typed.text === "" && !isUntouched(typed) ? { ...typed, format: "null" } : typed,
-    });
-  const setKey = (changed: Part) => setDraft({ ...draft, key: changed });
+    setKey(typed.format === "text" && typed.text === "" && !isUntouched(typed) ? { ...typed, format: "null" } : typed);
+  const setKey = (changed: Part) => setDraft(withKey(draft, changed));
   const setValue = (changed: Part) => setDraft({ ...draft, value: changed });
   const offered = Array.from({ length: Math.min(partitions, 1_000) }, (_, p) => String(p));
 
@@ -144,7 +143,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             <SelectField
               label="Partition"
               value={draft.partition}
-              onValue={(value) => setDraft({ ...draft, partition: value })}
+              onValue={(value) => setDraft({ ...draft, partition: value, sourcePartition: null })}
               data-testid="produce-partition"
               emptyLabel="By key"
               options={new Set([...offered, draft.partition || "0"])}

@@ -32,6 +32,7 @@ export async function readDraft(topic: string, partition: number, offset: number
     headers: headers.map((header) => ({ name: header[0], value: storedPart(headerBase64(header)) })),
     value: { ...part, ...asJson, original: part.original && { ...part.original, ...asJson } },
     partition: String(partition),
+    sourcePartition: String(partition),
     source: `${topic}-${partition} at offset ${offset}`,
   };
 }

@@ -32,7 +32,7 @@ export function SendRecordsDialog({ title, onClose, ...source }: SendSource & { 
   };
   const send = () => {
     editor.cancel();
-    void start(form.plan, form.search, form.lines);
+    start(form);
   };
   return (
     <Dialog
@@ -190,7 +190,11 @@ function Progress({ run: { state, sent, error }, plan }: { run: SendRun; plan: S
           {formatInteger(sent.rejected)} rejected: {sent.reasons.join("; ")}
         </p>
       )}
-      {error !== null && <p className="text-bad">{error}</p>}
+      {error !== null && (
+        <p role="alert" className="text-bad">
+          {error}
+        </p>
+      )}
     </>
   );
 }

@@ -1,8 +1,10 @@
+import type { HttpClient } from "@vitrine/live-client";
 import { useEffect, useRef, useState } from "react";
 import { explain } from "../../../rest/problem-error.ts";
 import { searchEnvelopes } from "../../../rest/search-envelopes.ts";
 import type { Search } from "../../../rest/search-records.ts";
 import { NONE_SENT, sendEnvelopes, type Sent } from "../../../rest/send-envelopes.ts";
+import { useAction } from "../../../rest/use-action.ts";
 import { encodeEnvelopes } from "./schema-envelopes.ts";
 import type { SendPlan } from "./send-plan.ts";
 
@@ -10,6 +12,13 @@ export interface SendRun {
   readonly state: "ready" | "sending" | "sent" | "interrupted";
   readonly sent: Sent;
   readonly error: string | null;
+}
+
+interface SendRequest {
+  readonly plan: SendPlan;
+  readonly search: Search;
+  /** Edited lines, which are sent instead of the matches of `search`. */
+  readonly lines: readonly string[] | null;
 }
 
 const READY: SendRun = { state: "ready", sent: NONE_SENT, error: null };
@@ -21,8 +30,7 @@ export function useSendRun() {
   useEffect(() => () => running.current?.abort(), []);
   const update = (change: Partial<SendRun>) => setRun((known) => ({ ...known, ...change }));
 
-  /** Sends the `edited` lines, or else the matches of `search`. */
-  const start = async ({ route }: SendPlan, search: Search, edited: readonly string[] | null) => {
+  const send = async (http: HttpClient, { plan: { route }, search, lines: edited }: SendRequest) => {
     const { signal } = (running.current = new AbortController());
     // Which schemas a user may encode with depends on the topic.
     const topicOf = (line: string) => {
@@ -37,11 +45,16 @@ export function useSendRun() {
       return setRun({ ...READY, error: signal.aborted ? null : `Nothing was sent. ${explain(error).text}` });
     }
     try {
-      await sendEnvelopes(envelopes, route, (sent) => update({ sent }), signal);
+      await sendEnvelopes(http, envelopes, route, (sent) => update({ sent }), signal);
       update({ state: "sent" });
     } catch (error) {
       update({ state: "interrupted", error: signal.aborted ? null : explain(error).text });
     }
   };
+  const { run: start } = useAction({
+    id: "records.resend",
+    request: (http, _, request: SendRequest) => send(http, request),
+    done: () => null,
+  });
   return { run, start, stop: () => running.current?.abort(), reset: () => setRun(READY) };
 }

@@ -12,9 +12,16 @@ const formats: readonly (readonly [BytesFormat, string])[] = [
   ["messagepack", "MessagePack"],
 ];
 
+interface BytesViewProps {
+  base64: string;
+  isTruncated: boolean;
+  /** Null: the format is detected. */
+  chosen: BytesFormat | null;
+  choose: (format: BytesFormat) => void;
+}
+
 /** Shows a binary value in a selectable format. */
-export default function BytesView({ base64, isTruncated }: { base64: string; isTruncated: boolean }) {
-  const [chosen, choose] = useState<BytesFormat | null>(null);
+export default function BytesView({ base64, isTruncated, chosen, choose }: BytesViewProps) {
   const [read, setRead] = useState<BytesText | null>(null);
   const bytes = useMemo(() => bytesOf(base64), [base64]);
   const format = chosen ?? detectBytesFormat(bytes);

@@ -6,6 +6,7 @@ import { FileText } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { formatBytes } from "../../../format/numbers.ts";
 import { prettyJson } from "../../../format/pretty-json.ts";
+import { bytesOf, type BytesFormat, detectBytesFormat, readBytes } from "../../../format/read-bytes.ts";
 import { partText, storedBytes, visibleText } from "../../../format/stored-part.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { http } from "../../../rest/http.ts";
@@ -17,7 +18,7 @@ import { DownloadLink } from "../../../ui/download-link.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { Tag } from "../../../ui/status.tsx";
 import { useTopicId } from "../use-log-starts.ts";
-import { mayHaveSchema, SchemaValue } from "./schema-value.tsx";
+import { isDecoded, mayHaveSchema, SchemaValue, useDecodedRecord } from "./schema-value.tsx";
 import { useIsolation } from "./use-isolation.ts";
 import { ValueText } from "./value-text.tsx";
 
@@ -89,10 +90,28 @@ function Tombstone() {
 
 function PresentValue({ topic, record, value, text }: ValueProps & { text: string }) {
   const [isFormatted, setFormatted] = useState(true);
+  const [bytesFormat, setBytesFormat] = useState<BytesFormat | null>(null);
   const { encoding, read } = value;
   const isTruncated = read.data === undefined ? record.fullBytes !== null : text.length > DISPLAYED_CHARACTERS_MAX;
-  const asWritten = <AsWritten text={text} encoding={encoding} isFormatted={isFormatted} isTruncated={isTruncated} />;
+  const asWritten =
+    encoding === "base64" ? (
+      <Suspense>
+        <BytesView base64={text} isTruncated={isTruncated} chosen={bytesFormat} choose={setBytesFormat} />
+      </Suspense>
+    ) : (
+      <TextValue text={text} isJson={encoding === "json" && isFormatted} />
+    );
   const mayBeDecoded = topic === CONSUMER_OFFSETS_TOPIC || (!value.mayBeNumber && mayHaveSchema(record, "value"));
+  const decoded = useDecodedRecord(topic, record, "value", mayBeDecoded).data;
+  // The whole value in the form that is shown, but without the indentation that the console adds to JSON.
+  const copied = async () => {
+    if (mayBeDecoded && isDecoded(topic, decoded)) return decoded.text;
+    const whole = value.isComplete ? text : await readWhole(record, value);
+    if (encoding !== "base64") return whole;
+    const bytes = bytesOf(whole);
+    const format = bytesFormat ?? detectBytesFormat(bytes);
+    return format === "base64" ? whole : (await readBytes(bytes, format)).text;
+  };
   return (
     <>
       <div className="mb-1 flex items-center gap-2">
@@ -111,7 +130,7 @@ function PresentValue({ topic, record, value, text }: ValueProps & { text: strin
               {isFormatted ? "Raw" : "Formatted"}
             </Button>
           )}
-          <CopyButton text={value.isComplete ? text : () => readWhole(record, value)} label="Copy value" />
+          <CopyButton text={copied} label="Copy value" />
         </span>
       </div>
       {mayBeDecoded ? (
@@ -126,21 +145,7 @@ function PresentValue({ topic, record, value, text }: ValueProps & { text: strin
   );
 }
 
-interface AsWrittenProps {
-  text: string;
-  encoding: StoredValue["encoding"];
-  isFormatted: boolean;
-  isTruncated: boolean;
-}
-
-function AsWritten({ text, encoding, isFormatted, isTruncated }: AsWrittenProps) {
-  if (encoding === "base64")
-    return (
-      <Suspense>
-        <BytesView base64={text} isTruncated={isTruncated} />
-      </Suspense>
-    );
-  const isJson = encoding === "json" && isFormatted;
+function TextValue({ text, isJson }: { text: string; isJson: boolean }) {
   const shown = (isJson ? prettyJson(text) : text).slice(0, DISPLAYED_CHARACTERS_MAX);
   return <ValueText>{isJson ? <JsonView text={shown} /> : visibleText(shown)}</ValueText>;
 }

@@ -6,7 +6,6 @@ import { prettyJson } from "../../../format/pretty-json.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { type DecodedPart, readDecoded, type RecordPart, schemaHeaderName } from "../../../rest/schemas.ts";
-import { CopyButton } from "../../../ui/command-line.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { ValueText } from "./value-text.tsx";
 import { useTopicId } from "../use-log-starts.ts";
@@ -31,14 +30,19 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
   });
 }
 
+/** Whether `SchemaValue` shows the part decoded. */
+export function isDecoded(topic: string, part: DecodedPart | undefined): part is DecodedPart {
+  return part !== undefined && (part.schema !== null || (topic === CONSUMER_OFFSETS_TOPIC && part.isJson));
+}
+
 /** A decoded value with its schema's name, or else the decoding error and the raw value. */
 export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
   const read = useDecodedRecord(topic, record, "value");
   if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;
   const isGroupRecord = topic === CONSUMER_OFFSETS_TOPIC;
   const error = read.isError ? explain(read.error).text : read.data.error;
-  const { schema = null, isJson = false, text = "" } = read.data ?? {};
-  if (schema === null && !(isGroupRecord && isJson))
+  const { schema = null, text = "" } = read.data ?? {};
+  if (!isDecoded(topic, read.data))
     return (
       <>
         {error !== null && (
@@ -56,12 +60,9 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
     );
   return (
     <>
-      <div className="mb-2 flex items-center gap-1 text-xs text-ink-2">
-        <p data-testid="record-schema">
-          {schema === null ? "Decoded as a group coordinator record" : <SchemaName schema={schema} />}
-        </p>
-        <CopyButton text={text} label="Copy as JSON" />
-      </div>
+      <p className="mb-2 text-xs text-ink-2" data-testid="record-schema">
+        {schema === null ? "Decoded as a group coordinator record" : <SchemaName schema={schema} />}
+      </p>
       <ValueText>
         <JsonView text={prettyJson(text)} />
       </ValueText>

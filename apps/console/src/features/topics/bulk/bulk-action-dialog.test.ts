@@ -16,15 +16,17 @@ async function showDialog(kind: TopicActionKind, http: Record<string, unknown>) 
 
 test("emptying counts and changes only the topics that allow it, and reports each one's result", async () => {
   const { page, done } = await showDialog("empty", {
+    "DELETE /topics/a/records?dry_run=1": { records: 501, unavailable: [] },
+    "DELETE /topics/c/records?dry_run=1": { records: 403, unavailable: [] },
     "DELETE /topics/a/records": failure(503, "no leader"),
     "DELETE /topics/c/records": {},
   });
   expect(page.table("many-topics-table").slice(1)).toEqual([
-    "a | 401 | 301 B | receiving 601 offsets/s; consumed by 31 groups",
+    "a | 501 | 301 B | receiving 601 offsets/s; consumed by 31 groups",
     "b | 402 | 302 B | cleanup.policy is compact: records can only be deleted by key",
     "c | 403 | 303 B | no",
   ]);
-  expect(page.text("many-topics-loss")).toMatch(/^Up to 804 records \(604 B\) /);
+  expect(page.text("many-topics-loss")).toMatch(/^Up to 904 records /);
   expect(page.disabledReason("many-topics-confirm")).toBe("Type empty 2 topics first.");
   await page.fill("many-topics-typed", "empty 2 topics");
   await page.click("many-topics-confirm");
@@ -34,7 +36,10 @@ test("emptying counts and changes only the topics that allow it, and reports eac
   ]);
   expect(["many-topics-loss", "many-topics-typed"].filter((id) => page.has(id))).toEqual([]);
   await page.click("many-topics-close");
-  expect([page.writes.flat(), done]).toEqual([["DELETE /topics/a/records", "DELETE /topics/c/records"], ["c"]]);
+  expect([page.writes.flat().slice(2), done]).toEqual([
+    ["DELETE /topics/a/records?max_records=501", "DELETE /topics/c/records?max_records=403"],
+    ["c"],
+  ]);
 });
 
 test("partitions are added only to the topics that have fewer", async () => {
@@ -63,6 +68,9 @@ test("a setting sums the losses of all topics, and is blocked while one of them 
   await page.fill("many-topics-typed", "change 3 topics");
   await page.click("many-topics-confirm");
   expect(page.writes.slice(-3)).toEqual(
-    topics.map(({ name }) => [`PATCH /topics/${name}/config`, { "retention.ms": null }]),
+    topics.map(({ name }, at) => [
+      `PATCH /topics/${name}/config?max_records=${[5, 0, 7][at]}`,
+      { "retention.ms": null },
+    ]),
   );
 });

@@ -1,24 +1,27 @@
 import { type Row, topicColumns, type TopicFields } from "@vitrine/api";
-import { useQueryClient } from "@tanstack/react-query";
 import type { FormEvent } from "react";
 import { useEffect, useRef, useState } from "react";
 import { formatBytes, plural } from "../../../format/numbers.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { useRows } from "../../../live/selectors.ts";
 import { explain } from "../../../rest/problem-error.ts";
+import { useAction } from "../../../rest/use-action.ts";
+import { statusOf } from "../../../rest/use-polled.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { TopicUsers } from "../../topic/affected-resources.tsx";
 import { ActionForm, blankDraft, draftError, actionOf } from "./action-form.tsx";
+import { deletionIn, type Losses, previewLosses, totalLoss } from "./preview-losses.ts";
 import { runAll } from "./run-all.ts";
 import type { Outcome } from "./run-all.ts";
 import { applyAction, actionTitles, curlForAll, kafkaForAll, inapplicableReason } from "./topic-action.ts";
 import type { TopicActionKind } from "./topic-action.ts";
 import { TopicList } from "./topic-list.tsx";
-import { useConfigLoss } from "./use-config-loss.ts";
 
+const PREVIEW_MS = 2_000; // each preview is a request per topic
+const OUTDATED = "not changed, because its preview was out of date";
 const concurrency = 4; // the controller serializes the requests anyway
 
 /** Confirms a bulk action on topics, runs it and shows each topic's result. */
@@ -34,11 +37,9 @@ export function BulkActionDialog({
   onClose: (done: readonly string[]) => void;
 }) {
   const servers = useBootstrapServers();
-  const queries = useQueryClient();
   const [draft, setDraft] = useState(() => blankDraft(kind, opened));
   const [typed, setTyped] = useState("");
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map());
-  const [phase, setPhase] = useState<"confirming" | "running" | "over">("confirming");
   const [startedTopics, setStartedTopics] = useState<readonly TopicFields[] | null>(null);
   const rows = useRows("topics");
   // Record counts stay live until the action starts.
@@ -47,48 +48,61 @@ export function BulkActionDialog({
   useEffect(() => () => stop.current?.abort(), []);
   const action = actionOf(draft);
   const error = draftError(draft);
-  const eligible = action === null ? topics : topics.filter((topic) => inapplicableReason(action, topic) === null);
-  const loss = useConfigLoss(error === null && action?.kind === "config" ? action : null, topics);
-  const lost = kind === "delete" || kind === "empty" ? sumOf(eligible) : loss;
-  const losesData = kind === "delete" || kind === "empty" || lost.records > 0;
+  const eligible = topics.filter((topic) => action === null || inapplicableReason(action, topic) === null);
+  const names = eligible.map(({ name }) => name);
+  const bulk = useAction<Losses, Losses>({
+    id: "topics.bulk",
+    preview: {
+      key: action === null ? null : [action, names],
+      read: (signal, previous) => previewLosses(action!, names, signal, previous),
+      intervalMs: startedTopics === null ? PREVIEW_MS : Infinity,
+    },
+    request: async (http, confirmed) => {
+      const { signal } = (stop.current = new AbortController());
+      const outdated: unknown[] = [];
+      setStartedTopics(topics);
+      await runAll(eligible, {
+        execute: (topic) => applyAction(http, action!, topic, deletionIn(confirmed, topic.name)),
+        explain: (error) => (statusOf(error) === 412 && outdated.push(error) > 0 ? OUTDATED : explain(error).text),
+        onOutcome: ({ name }, outcome) => setOutcomes((before) => new Map(before).set(name, outcome)),
+        concurrency,
+        signal,
+      });
+      if (outdated.length < eligible.length) return confirmed;
+      // Nothing was changed, so the user can confirm the new preview.
+      setOutcomes(new Map());
+      setStartedTopics(null);
+      throw outdated[0];
+    },
+    done: () => null,
+    refresh: ["topic"],
+  });
+  const phase = bulk.isPending ? "running" : bulk.result === undefined ? "confirming" : "over";
+  const losses = bulk.result ?? bulk.preview;
+  const lost = totalLoss(losses);
+  const losesData = kind === "delete" || kind === "empty" || Boolean(lost.records);
   const phrase = `${kind === "config" ? "change" : kind} ${plural(eligible.length, "topic")}`;
   const reason =
     error ??
-    (eligible.length === 0
-      ? "This action applies to none of the selected topics."
-      : loss.isPending
-        ? "Still counting the records that this change would delete."
-        : loss.isIncomplete
-          ? "The change cannot be applied to all topics. The list shows why."
-          : losesData && typed !== phrase
-            ? `Type ${phrase} first.`
-            : null);
+    (eligible.length === 0 ? "This action applies to none of the selected topics." : bulk.blockedReason) ??
+    (losses?.values().some((loss) => "message" in loss)
+      ? "The change cannot be applied to all topics. The list shows why."
+      : losesData && typed.trim() !== phrase
+        ? `Type ${phrase} first.`
+        : null);
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason !== null || action === null || phase !== "confirming") return;
-    const stopping = new AbortController();
-    stop.current = stopping;
-    setPhase("running");
-    setStartedTopics(topics);
-    void runAll(eligible, {
-      execute: (topic) => applyAction(action, topic),
-      explain: (error) => explain(error).text,
-      onOutcome: ({ name }, outcome) => setOutcomes((before) => new Map(before).set(name, outcome)),
-      concurrency,
-      signal: stopping.signal,
-    }).then(() => {
-      setPhase("over");
-      void queries.invalidateQueries({ queryKey: ["topic"] });
-    });
+    if (reason === null && phase === "confirming") bulk.run();
   };
   const ended = [...outcomes].filter(([, { state }]) => state === "done");
   const failed = [...outcomes.values()].filter(({ state }) => state === "failed").length;
   // Closing during a run stops it, but keeps the results visible.
   const close = () => (phase === "running" ? stop.current?.abort() : onClose(ended.map(([name]) => name)));
-  const button = buttonText(kind, eligible.length, lost.records);
+  const button = buttonText(kind, eligible.length, lost.records ?? 0);
   return (
     <Dialog
       onClose={close}
+      action={bulk}
       width="wide"
       title={`${actionTitles[kind]} ${plural(topics.length, "topic")}`}
       description={descriptions[kind]}
@@ -107,7 +121,12 @@ export function BulkActionDialog({
           </CancelOrConfirm>
         ) : (
           <>
-            <p className="mr-auto text-sm" role="status" data-testid="many-topics-progress" data-phase={phase}>
+            <p
+              className="mr-auto text-sm"
+              role={failed > 0 ? "alert" : "status"}
+              data-testid="many-topics-progress"
+              data-phase={phase}
+            >
               {ended.length} of {plural(eligible.length, "topic")} done{failed > 0 ? `, ${failed} failed` : ""}
               {phase === "over" && outcomes.size < eligible.length ? ", the rest were not started" : ""}
             </p>
@@ -126,10 +145,10 @@ export function BulkActionDialog({
     >
       <form id="many-topics-form" onSubmit={submit} className="flex flex-col gap-4">
         {phase === "confirming" && <ActionForm draft={draft} onChange={setDraft} />}
-        <TopicList topics={topics} action={action} outcomes={outcomes} losses={loss.byTopic} />
+        <TopicList topics={topics} action={action} outcomes={outcomes} losses={losses} />
         {phase === "confirming" && losesData && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
-            Up to {plural(lost.records, "record")}
+            {lost.records === null ? "All records" : `Up to ${plural(lost.records, "record")}`}
             {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
             be undone.
           </p>
@@ -180,11 +199,4 @@ function withLiveValues(topics: readonly TopicFields[], rows: readonly Row[]): r
     const row = now.get(topic.name);
     return row === undefined ? topic : topicColumns.fields(row);
   });
-}
-
-function sumOf(topics: readonly TopicFields[]): { records: number; bytes: number | null } {
-  return {
-    records: topics.reduce((sum, { records }) => sum + records, 0),
-    bytes: topics.reduce((sum, { size }) => sum + size, 0),
-  };
 }

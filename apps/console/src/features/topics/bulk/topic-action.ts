@@ -1,7 +1,8 @@
 import type { TopicFields } from "@vitrine/api";
+import type { HttpClient } from "@vitrine/live-client";
 import { plural } from "../../../format/numbers.ts";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
+import { type Deletion, noMoreThan, topicPath } from "../../../rest/deletion.ts";
 import { kafkaAddPartitions, kafkaConfigs, kafkaDeleteRecords, kafkaDeleteTopics } from "../../../rest/kafka-tools.ts";
 
 /** A bulk action on the selected topics. */
@@ -30,16 +31,23 @@ export function inapplicableReason(action: TopicAction, topic: TopicFields): str
 }
 
 /** Applies the action to one topic and returns its result message. */
-export async function applyAction(action: TopicAction, topic: TopicFields): Promise<string> {
+export async function applyAction(
+  http: HttpClient,
+  action: TopicAction,
+  topic: TopicFields,
+  confirmed: Deletion | undefined,
+): Promise<string> {
+  const path = topicPath(topic.name);
+  const condition = confirmed && noMoreThan(confirmed);
   switch (action.kind) {
     case "delete":
-      await http.deleteTopic(topic.name);
+      await http.text("DELETE", path, condition);
       return "deleted";
     case "empty":
-      await http.emptyTopic(topic.name);
+      await http.text("DELETE", `${path}/records`, condition);
       return "emptied";
     case "config":
-      await http.setTopicConfig(topic.name, { [action.name]: action.value });
+      await http.text("PATCH", `${path}/config`, { json: { [action.name]: action.value }, ...condition });
       return action.value === null ? `${action.name} reset to its default` : `${action.name} set to ${action.value}`;
     case "partitions": {
       const { partitions } = await http.setPartitions(topic.name, action.count);

@@ -6,7 +6,7 @@ import type { Tone } from "../../../ui/status.tsx";
 import type { Outcome } from "./run-all.ts";
 import { inapplicableReason } from "./topic-action.ts";
 import type { TopicAction } from "./topic-action.ts";
-import type { ConfigLoss } from "./use-config-loss.ts";
+import { deletionIn, type Loss, type Losses } from "./preview-losses.ts";
 
 /** The topics of a bulk action, with their size and usage, and later their results. */
 export function TopicList({
@@ -18,7 +18,7 @@ export function TopicList({
   topics: readonly TopicFields[];
   action: TopicAction | null;
   outcomes: ReadonlyMap<string, Outcome>;
-  losses: ReadonlyMap<string, ConfigLoss>;
+  losses: Losses | undefined;
 }) {
   return (
     <div
@@ -40,10 +40,14 @@ export function TopicList({
           {topics.map((topic) => (
             <tr key={topic.name} className="border-t border-line" data-testid={`many-${topic.name}`}>
               <td className="px-3 py-1 font-medium break-all">{topic.name}</td>
-              <td className="px-3 py-1 text-right num">{formatInteger(topic.records)}</td>
+              <td className="px-3 py-1 text-right num">
+                {formatInteger(
+                  (action?.kind === "config" ? null : deletionIn(losses, topic.name)?.records) ?? topic.records,
+                )}
+              </td>
               <td className="px-3 py-1 text-right num max-sm:hidden">{formatBytes(topicSizeOf(topic))}</td>
               <td className="px-3 py-1">
-                <Note topic={topic} action={action} outcome={outcomes.get(topic.name)} loss={losses.get(topic.name)} />
+                <Note topic={topic} action={action} outcome={outcomes.get(topic.name)} loss={losses?.get(topic.name)} />
               </td>
             </tr>
           ))}
@@ -69,7 +73,7 @@ function Note({
   topic: TopicFields;
   action: TopicAction | null;
   outcome: Outcome | undefined;
-  loss: ConfigLoss | undefined;
+  loss: Loss | undefined;
 }) {
   if (outcome)
     return (
@@ -82,7 +86,8 @@ function Note({
   const reason = action && inapplicableReason(action, topic);
   if (reason) return <Status tone="warn">{reason}</Status>;
   if (loss && "message" in loss) return <Status tone="bad">{loss.message}</Status>;
-  if (loss && loss.records > 0) return <Status tone="warn">{`loses up to ${plural(loss.records, "record")}`}</Status>;
+  if (action?.kind === "config" && loss?.limit)
+    return <Status tone="warn">{`loses up to ${plural(loss.limit, "record")}`}</Status>;
   const uses = [
     ...(topic.in_msgs > 0 ? [`receiving ${formatRate(topic.in_offsets)} offsets/s`] : []),
     ...(topic.groups > 0 ? [`consumed by ${plural(topic.groups, "group")}`] : []),
