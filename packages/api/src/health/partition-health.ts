@@ -10,6 +10,8 @@ export interface LagSample {
   /** -1 if no offset is committed. */
   readonly committed: number;
   readonly lag: number;
+  /** The partition had no member, so a commit after this came from a standalone consumer or a reset. */
+  readonly isUnassigned?: boolean;
 }
 
 /** The period of samples that a health status is based on. */
@@ -128,7 +130,7 @@ function isCommitting({ advances, lastMs }: Commits, nowMs: number): boolean {
 
 interface Commits {
   readonly count: number;
-  /** The commits since the last rewind. */
+  /** The commits since the last rewind, and since the partition lost its member. */
   readonly advances: number;
   /** When the last commit was observed, or null if there was none. */
   readonly lastMs: number | null;
@@ -140,18 +142,21 @@ interface Commits {
 function commitsIn(samples: readonly LagSample[]): Commits {
   let count = 0;
   let advances = 0;
+  let wasUnassigned = false;
   let lastMs: number | null = null;
   let intervalMs = 0;
   let hasRewound = false;
   for (let i = 1; i < samples.length; i++) {
     const { atMs, committed } = samples[i]!;
-    const before = samples[i - 1]!.committed;
+    const { committed: before, isUnassigned = false } = samples[i - 1]!;
     if (committed === before) continue;
     if (committed < before) hasRewound = true;
     if (lastMs !== null) intervalMs = Math.max(intervalMs, atMs - lastMs);
     lastMs = atMs;
     count++;
+    if (isUnassigned && !wasUnassigned) advances = 0;
     advances = committed < before ? 0 : advances + 1;
+    wasUnassigned = isUnassigned;
   }
   return { count, advances, lastMs, intervalMs, hasRewound };
 }

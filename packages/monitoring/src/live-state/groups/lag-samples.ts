@@ -35,7 +35,7 @@ export class LagSamples {
     // Within an interval, the newest sample replaces the last one, unless that would hide a rewind.
     const replaces = last !== undefined && before !== undefined && now.atMs - before.atMs < SAMPLE_MS;
     if (replaces && now.committed >= last.committed) samples.pop();
-    samples.push(now);
+    samples.push({ ...now, isUnassigned: reader === "unassigned" });
     while (isOldestExpired(samples, reader)) samples.shift();
     return evaluatePartition(samples, reader);
   }
