@@ -157,7 +157,7 @@ export const ResetOffsetsBody = strictObject({
   ),
   offsets: Type.Optional(
     Type.Record(Type.String(), byPartition(OffsetSchema), {
-      description: "the new offset by topic and partition, such as those of a dry run; instead of all other fields",
+      description: "by topic and partition; instead of all other fields",
     }),
   ),
   topics: Type.Optional(Type.Array(Type.String(), { description: "default: all with committed offsets" })),
@@ -191,8 +191,8 @@ export type ResetOffsetsReply = Static<typeof ResetOffsetsReply>;
 /** Response of `DELETE /groups/{group}?dry_run=1`. */
 export const WouldDeleteGroup = Type.Object({
   group: Type.String(),
-  etag: Type.String({ description: "ETag of the offsets, for If-Match" }),
-  members: Type.Integer({ description: "a group with members cannot be deleted" }),
+  etag: Type.String(),
+  members: Type.Integer(),
   partitions: Type.Integer({ description: "with a committed offset" }),
 });
 export type WouldDeleteGroup = Static<typeof WouldDeleteGroup>;

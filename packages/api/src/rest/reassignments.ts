@@ -197,7 +197,7 @@ export const LeaderChange = Type.Object({
 
 /** Response of `POST /elections`. */
 export const ElectionReply = Type.Object({
-  etag: Type.Optional(Type.String({ description: "in a dry run: identifies `elected`, for If-Match" })),
+  etag: Type.Optional(Type.String({ description: "only in a dry run" })),
   elected: Type.Array(LeaderChange, { description: "partitions whose leadership moved back to the preferred leader" }),
   unavailable: Type.Array(LeaderChange, {
     description: "partitions whose preferred leader is out of sync or inactive; their current leaders stay",

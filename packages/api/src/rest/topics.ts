@@ -62,15 +62,15 @@ export const WouldChangeConfig = Type.Object({
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
   would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: retention is not changed" }),
   affected: Type.Optional(AffectedReaders),
-  etag: Type.String({ description: "of the topic's overrides, for If-Match" }),
+  etag: Type.String(),
 });
 export type WouldChangeConfig = Static<typeof WouldChangeConfig>;
 
 /** Response of `DELETE /topics/{topic}` and `DELETE /topics/{topic}/records` with `dry_run=1`. */
 export const WouldDeleteRecords = Type.Object({
   topic: Type.String(),
-  etag: Type.String({ description: "for If-Match; it changes when the topic is recreated" }),
-  records: Type.Integer({ description: "offsets in the listed partitions" }),
+  etag: Type.String(),
+  records: Type.Integer(),
   partitions: Type.Array(Type.Object({ partition: PartitionSchema, log_start: OffsetSchema, end: OffsetSchema })),
   unavailable: Type.Array(PartitionSchema, { description: "partitions whose leaders did not report" }),
 });

@@ -69,7 +69,7 @@ export const AbortTransactionReply = Type.Object({
   producer_id: Type.Integer(),
   producer_epoch: Type.Integer({ description: "the producer epoch that is fenced" }),
   partitions: PartitionsByTopic,
-  etag: Type.Optional(Type.String({ description: "in a dry run: identifies the open transaction, for If-Match" })),
+  etag: Type.Optional(Type.String({ description: "only in a dry run" })),
 });
 export type AbortTransactionReply = Static<typeof AbortTransactionReply>;
 

@@ -31,6 +31,12 @@ const BETTER_NAMES = new Map<string, string>(
   }),
 );
 
+/** These maximums only state an integer's width, from which generators choose its type. */
+const INTEGER_FORMATS = new Map<unknown, string>([
+  [2 ** 31 - 1, "int32"],
+  [Number.MAX_SAFE_INTEGER, "int64"],
+]);
+
 export function pascalCase(text: string): string {
   return text
     .split(/[\W_]+/)
@@ -113,6 +119,8 @@ function portable({ errorMessage: _private, additionalItems: _closed, patternPro
   if (Array.isArray(schema.items))
     schema = { ...schema, items: undefined, prefixItems: schema.items, maxItems: schema.items.length };
   if (schema.enum?.length === 1) schema = { ...schema, enum: undefined, const: schema.enum[0] };
+  const format = schema.type === "integer" ? INTEGER_FORMATS.get(schema.maximum) : undefined;
+  if (format !== undefined) schema = { ...schema, maximum: undefined, format };
   schema = mapChildren(schema, portable);
   if (schema.anyOf?.every((choice) => typeof choice.const === "string"))
     schema = { ...schema, anyOf: undefined, type: "string", enum: schema.anyOf.map((choice) => choice.const) };
