@@ -1,6 +1,6 @@
 /** The Kafka Connect REST API of a cluster, with real connectors and processes. */
 import { spawn } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, readdirSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { documentedConfigurations } from "@vitrine/connectors/documented";
@@ -155,10 +155,11 @@ test("a file-to-file pipeline survives a worker crash and a cluster restart", as
   // The worker must restart without a request.
   await waitFor(() => linesOf("to.txt").includes("c"), { what: "the line after the death", timeoutMs: 40_000 });
   await cluster.stop();
+  expect(readdirSync(file(".")).filter((name) => name.startsWith(".to.txt"))).toEqual([]);
   appendFileSync(file("from.txt"), "d\n");
   await start();
   await waitFor(() => linesOf("to.txt").includes("d"), { what: "the line after the restart", timeoutMs: 40_000 });
-  expect([...new Set(linesOf("to.txt"))]).toEqual(["a", "b", "c", "d"]);
+  expect(linesOf("to.txt")).toEqual(["a", "b", "c", "d"]);
 });
 
 test("a source encodes with the cluster's registry, and HTTP and a sink decode the same values", async () => {
