@@ -4,7 +4,6 @@ import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatDuration, formatTime } from "../../format/time.ts";
 import { useServerSecond } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { http } from "../../rest/http.ts";
 import { useAction } from "../../rest/use-action.ts";
 import { Button, type ButtonProps } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";

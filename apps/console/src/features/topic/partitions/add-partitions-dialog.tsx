@@ -2,7 +2,6 @@ import { useState } from "react";
 import { plural } from "../../../format/numbers.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
-import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";

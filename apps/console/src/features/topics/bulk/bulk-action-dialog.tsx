@@ -85,7 +85,7 @@ export function BulkActionDialog({
   const reason =
     error ??
     (eligible.length === 0 ? "This action applies to none of the selected topics." : bulk.blockedReason) ??
-    (losses?.values().some((loss) => "message" in loss)
+    ([...(losses?.values() ?? [])].some((loss) => "message" in loss)
       ? "The change cannot be applied to all topics. The list shows why."
       : losesData && typed.trim() !== phrase
         ? `Type ${phrase} first.`
