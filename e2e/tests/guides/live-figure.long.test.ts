@@ -25,7 +25,7 @@ withProgram("postgres", (program) => {
       programs: { psql: join(dirname(realpathSync(program)), "psql") },
     });
     // Without a pause between the blocks, as when they are pasted together.
-    const { stdout, stderr } = await guide.project.run(`${guide.block("CONNECTOR")}\n${guide.block("ENVELOPE")}`);
+    const { stdout, stderr } = await guide.project.run(`${guide.block("SOURCE CONNECTOR")}\n${guide.block("ENVELOPE")}`);
     expect(stdout + stderr).not.toMatch(/warning/i);
     await guide.run("index.html");
     const server = guide.start("http.server");
@@ -42,5 +42,9 @@ withProgram("postgres", (program) => {
     await expect.poll(shown, POLL).toEqual(["America: 40", "Asia: 14.75", "Not current"]);
     await guide.project.run("psql -c 'TRUNCATE orders' && npx vitrine sql 'RESUME ALL'");
     await expect.poll(shown, POLL).toEqual(["Live"]);
+
+    await guide.run("DROP CONNECTOR");
+    const slots = await guide.project.run("psql -Atc 'SELECT count(*) FROM pg_replication_slots'");
+    expect(slots.stdout.trim()).toBe("0");
   });
 });
