@@ -24,7 +24,7 @@ afterAll(async () => {
 
 function newFile() {
   const file = testFile();
-  onTestFinished(file.remove);
+  onTestFinished(() => file.remove());
   return file;
 }
 
