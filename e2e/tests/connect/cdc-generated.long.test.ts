@@ -16,7 +16,7 @@ import {
   republished,
 } from "../../references/comparisons/cdc/generated-statements.ts";
 import { CdcCopy } from "../../fixtures/connect/cdc-copy.ts";
-import { CdcDatabase } from "../../fixtures/connect/cdc-database.ts";
+import { CdcDatabase, EARLIER } from "../../fixtures/connect/cdc-database.ts";
 import { type OtherServer, POSTGRES_VERSIONS, findPostgres } from "../../fixtures/connect/other-servers.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
@@ -27,7 +27,6 @@ const SEEDS = (process.env["CDC_SEEDS"] ?? "1-12").split(",").flatMap((range) =>
 const ROUNDS = 8;
 const FIXES_MAX = 40;
 const NOTICE = /^the table \S+ is not (?:captured|in the pub)|^PostgreSQL rejects|^changes of \S+ are not captured/;
-const EARLIER = { "vitrine.defaults": "0.6" };
 const VIA_ROOT = "WITH (publish_via_partition_root)";
 /** null: the connector creates it. */
 const PUBLICATIONS = [

@@ -96,13 +96,8 @@ withProgram("postgres", (program) => {
         "database.user": "vitrine",
         "database.dbname": "postgres",
         "topic.prefix": name,
-        "slot.name": name,
         "table.include.list": `shop.${name}`,
         "table.poll.interval.ms": "100",
-      };
-      const reconfigure = async (changed: Readonly<Record<string, string>>) => {
-        const response = await connect.request("PUT", `/connectors/${source}/config`, Object.assign(capture, changed));
-        expect(response).toMatchObject({ status: 200 });
       };
       const listed = async () => {
         const { problems } = (await (await cluster.fetch("/cluster/problems")).json()) as ProblemList;
@@ -135,25 +130,12 @@ withProgram("postgres", (program) => {
       const typesIn = async (schema: string) => (await client.query<object>(types, [schema, name])).rows;
       expect(await typesIn("public")).toEqual(await typesIn("shop"));
 
-      // A key that was rewritten may have other values, so the copy must be emptied.
+      // A key that was rewritten may have other values, so the source truncates the copy.
       await run(table.migrate(RETYPING));
       await untilEqual();
-      const emptying = /wrong rows, because the column id has another type; .* add (\d+) to snapshot\.repair\.ids/;
-      await waitFor(async () => emptying.test(await listed()), { what: "the problem of the key" });
-      const [, id] = emptying.exec(await listed())!;
-      await client.query(`DELETE FROM public.${name}`);
-      await reconfigure({ "snapshot.repair.ids": id! });
+      await run(table.migrate(REWRITING));
       await untilEqual();
-
-      await run(table.migrate(REWRITING.slice(0, 1)));
-      await waitFor(async () => /state was added .*snapshot\.on\.column\.change=true/.test(await listed()), {
-        what: "the named fix",
-      });
-      await reconfigure({ "snapshot.on.column.change": "true" });
-      await untilEqual();
-      await waitFor(async () => (await listed()) === "", { what: "the problem to clear" });
-      await run(table.migrate(REWRITING.slice(1)));
-      await untilEqual();
+      expect(await listed()).toBe("");
       for (const connector of [source, sink]) await connect.request("DELETE", `/connectors/${connector}`);
     },
   );

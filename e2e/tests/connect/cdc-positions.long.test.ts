@@ -3,11 +3,12 @@ import type { Position } from "@vitrine/connect/plugin";
 import type { TestedSource } from "@vitrine/connect/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startSourceServer } from "../../references/comparisons/cdc/capture.ts";
-import { CdcDatabase, eventOf, nextChanges } from "../../fixtures/connect/cdc-database.ts";
+import { CdcDatabase, EARLIER, eventOf, nextChanges } from "../../fixtures/connect/cdc-database.ts";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { withProgram } from "../../fixtures/connect/connector-servers.ts";
 import type { OtherServer } from "../../fixtures/connect/other-servers.ts";
 
+const NUMERIC = { "interval.handling.mode": "numeric" };
 const table = (name: string) => `CREATE TABLE ${name} (id int PRIMARY KEY); INSERT INTO ${name} VALUES (1)`;
 
 function editedOffsets(task: TestedSource, edit: (offset: Position) => Position): Map<string, Position> {
@@ -61,7 +62,7 @@ withProgram("postgres", (program) => {
       const offsets = editedOffsets(task, (offset) => ({ ...offset, ...edit }));
       await expectFailure(await db.start({}, offsets), message);
       const again = await db.start({ "snapshot.mode": "when_needed" }, offsets);
-      expect(await nextChanges(again, 3)).toEqual(["r t 1", "r t 2", "r t 3"]);
+      expect(await nextChanges(again, 4)).toEqual(["t t", "r t 1", "r t 2", "r t 3"]);
       await db.execute("INSERT INTO t VALUES (4)");
       while ((await nextChanges(again, 1)).at(-1) !== "c t 4");
     });
@@ -69,11 +70,11 @@ withProgram("postgres", (program) => {
     test("a slot that is ahead is accepted with trust_slot, and from the previous release's offsets", async () => {
       const { db, task } = await stopped();
       await db.execute(advance.replace("SLOT", db.name));
-      const trusting = await db.start({ "offset.mismatch.strategy": "trust_slot" }, task.offsets);
+      const trusting = await db.start({ ...EARLIER, "offset.mismatch.strategy": "trust_slot" }, task.offsets);
       expect(await db.changesOf(trusting, "INSERT INTO t VALUES (4)", 1)).toEqual(["c t 4"]);
       await db.stop(trusting);
       const upgraded = await db.start(
-        {},
+        EARLIER,
         editedOffsets(task, ({ lsn }) => ({ lsn: lsn!, change: 1 })),
       );
       await db.execute("INSERT INTO t VALUES (5)");
@@ -175,7 +176,7 @@ withProgram("postgres", (program) => {
       await db.stop(first);
       await db.execute("DROP TABLE t1", table("t1"));
       const second = await db.start(settings, first.offsets);
-      expect(await nextChanges(second, 3)).toEqual(["r t1 1", "r t2 1", "r t2 2"]);
+      expect(await nextChanges(second, 4)).toEqual(["t t1", "r t1 1", "r t2 1", "r t2 2"]);
       expect(await db.changesOf(second, "INSERT INTO t2 VALUES (3)", 1)).toEqual(["c t2 3"]);
       expect(await published(db)).toEqual(["t1", "t2"]);
     });
@@ -251,7 +252,7 @@ withProgram("postgres", (program) => {
       expect(await nextChanges(task, 1)).toEqual([list.includes("include") ? "r p0 0" : "r p1 1"]);
     });
 
-    test("a second connector with the default slot fails, whether the first runs or not", async () => {
+    test("a second connector that names the default slot fails, whether the first runs or not", async () => {
       const db = await CdcDatabase.create(server, table("t"));
       const slot = { "slot.name": "debezium" };
       const first = await db.start(slot);
@@ -274,7 +275,7 @@ withProgram("postgres", (program) => {
         "CREATE TABLE t (id int PRIMARY KEY, n numeric(5,2), grid int[], at timestamp, span interval)",
         `INSERT INTO t VALUES (1, '${Object.values(odd).join("', '")}'), (2, 1, '{1}', NULL, NULL)`,
       );
-      const records = await (await db.start()).next(2);
+      const records = await (await db.start(NUMERIC)).next(2);
       expect(records.map((record) => eventOf(record).after)).toEqual([
         { id: 1, ...odd },
         { id: 2, n: Buffer.from([100]), grid: [1], at: null, span: null },
@@ -297,6 +298,7 @@ withProgram("postgres", (program) => {
         "INSERT INTO t VALUES ('1 mon', '1 hour', '2 mons', '3 mons', '10:00+02')",
       );
       const task = await db.start({
+        ...NUMERIC,
         "column.mask.with.1.chars": ".*masked",
         "column.truncate.to.2.chars": ".*cut",
         "column.exclude.list": ".*hidden",

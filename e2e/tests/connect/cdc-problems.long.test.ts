@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startSourceServer } from "../../references/comparisons/cdc/capture.ts";
 import { CdcCopy } from "../../fixtures/connect/cdc-copy.ts";
-import { CdcDatabase } from "../../fixtures/connect/cdc-database.ts";
+import { CdcDatabase, EARLIER } from "../../fixtures/connect/cdc-database.ts";
 import { type OtherServer, POSTGRES_VERSIONS, findPostgres } from "../../fixtures/connect/other-servers.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
@@ -41,7 +41,7 @@ for (const major of POSTGRES_VERSIONS)
         `${TABLE}; ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION dbz_publication FOR TABLE t`,
         'CREATE ROLE "a reader" LOGIN REPLICATION; GRANT SELECT ON t TO "a reader"',
       );
-      const copy = await copying(db, { "database.user": "a reader" });
+      const copy = await copying(db, { ...EARLIER, "database.user": "a reader" });
       await untilProblem(copy, /public\.t .*row-level security/);
       await db.execute(/run (.*)/.exec(copy.problems[0]!)![1]!);
       await untilRows(copy, { id: 1 });
@@ -73,7 +73,7 @@ for (const major of POSTGRES_VERSIONS)
       );
       const all = await db.start({ "publication.autocreate.mode": "all_tables" });
       await expect(all.next(1)).rejects.toThrow(/reject updates and deletes of public\.t/);
-      const copy = await copying(db);
+      const copy = await copying(db, EARLIER);
       await untilProblem(copy, /^the table public\.t is not captured/);
       await db.execute("UPDATE t SET id = 2", /run (.*)/.exec(copy.problems[0]!)![1]!);
       await untilRows(copy, { id: 2 });
@@ -88,7 +88,7 @@ for (const major of POSTGRES_VERSIONS)
 
     test("CP16 CP17 a problem outlasts a restart, until an incremental snapshot or a dismissal", async () => {
       const db = await CdcDatabase.create(server, TABLE, SIGNALS);
-      const copy = await copying(db, SIGNALLED);
+      const copy = await copying(db, { ...EARLIER, ...SIGNALLED });
       await untilRows(copy, { id: 1 });
       await db.execute("ALTER TABLE t ADD n int DEFAULT 7");
       await untilProblem(copy, /public\.t .*column n was added with values.* add 1 /);
@@ -122,7 +122,7 @@ for (const major of POSTGRES_VERSIONS)
       await copy.stop();
       await db.execute("ALTER TABLE t ADD n int DEFAULT 7");
       await copy.start();
-      await untilProblem(copy, /^copies of public\.t lack/);
+      await untilRows(copy, { id: 1, n: 7 }, { id: 2, n: 7 });
     });
 
     test("CP19 an offset without a description resumes without a read, and gains one", async () => {
@@ -151,7 +151,7 @@ for (const major of POSTGRES_VERSIONS)
       );
     });
 
-    test("IO58 CP15 after a failover to a standby that was behind, the advice removes the lost rows", async () => {
+    test("IO58 CP15 after a failover to a standby that was behind, a new snapshot removes the lost rows", async () => {
       await using primary = await startSourceServer(path);
       const [data, standby] = [join(primary.dataDir, "data"), join(primary.dataDir, "standby")];
       const promote = async (db: CdcDatabase) => {
@@ -187,10 +187,8 @@ for (const major of POSTGRES_VERSIONS)
       await expect((await db.start({}, copy.offsets)).next(1)).rejects.toThrow(/failover .*when_needed/);
       copy.settings["snapshot.mode"] = "when_needed";
       await copy.start();
-      await untilRows(copy, { id: 1 }, { id: 2 }, { id: 3 });
+      await untilRows(copy, { id: 1 }, { id: 3 });
       await db.execute("INSERT INTO t VALUES (4)");
-      await untilRows(copy, { id: 1 }, { id: 2 }, { id: 3 }, { id: 4 });
-      await copy.repair(copy.problems[0]!);
       await untilRows(copy, { id: 1 }, { id: 3 }, { id: 4 });
       expect(copy.problems).toEqual([]);
       await copy.stop();

@@ -129,7 +129,10 @@ withProgram("postgres", (path) => {
         server,
         "CREATE TABLE orders (id int PRIMARY KEY, total numeric(8,2)); INSERT INTO orders VALUES (1, 1.5)",
       );
-      const settings = documented("PostgresConnector", settingsFor(server, "orders"));
+      const settings = documented("PostgresConnector", {
+        ...settingsFor(server, "orders"),
+        "decimal.handling.mode": "string",
+      });
       const tested = await startSource(source("PostgresConnector"), settings);
       const nextEvents = async (count: number) =>
         (await tested.next(count)).map(({ key, value }) => {
@@ -241,7 +244,7 @@ withProgram("postgres", (path) => {
         const hasDefault = "default" in record!.key!.schema!.fields![0]!.schema;
         return { ...(record!.value.value as { after: object }).after, hasDefault };
       };
-      const current = { span: 2_629_800_000_000, price: 5, ips: ["::1"], hasDefault: true };
+      const current = { span: "P0Y1M0DT0H0M0S", price: 5, ips: ["::1"], hasDefault: true };
       expect(await nextRow("00")).toMatchObject(current);
       for (const [partition, { lsn, change }] of offsets) offsets.set(partition, { lsn: lsn!, change: change! });
       const legacy = { span: "P1M", bits: "101", price: "5", ips: "{::1}", hasDefault: false };
@@ -287,14 +290,14 @@ withProgram("postgres", (path) => {
         clock: 86_399_999_999,
         words: ['a,"b"', null],
         numbers: [1, 2],
-        span: 93_600_000_000,
+        span: "P0Y0M1DT2H0M0S",
         ip: "10.0.0.1",
         large,
       });
       await query(server, `INSERT INTO kinds VALUES ${row.replace("ID", "1")}`);
       expect(await after()).toEqual({ ...snapshot, id: 1 });
       await query(server, "UPDATE kinds SET flag = false WHERE id = 1");
-      expect(await after()).toEqual({ ...snapshot, id: 1, flag: false, large: "__debezium_unavailable_value" });
+      expect(await after()).toEqual({ ...snapshot, id: 1, flag: false });
       await tested.stop();
     });
   });

@@ -69,9 +69,10 @@ export function copyProblem(
 ): string | null {
   const { entry } = table;
   if (entry === null) return captureProblem(facts, table) ?? writeProblem(facts, table, rules, true);
-  return (
-    operationProblem(facts, config) ?? captureProblem(facts, table) ?? keyProblem(facts, { ...table, entry }, rules)
-  );
+  // Such a key often only selects the partition, and does not identify a row.
+  const hasCustomKey = rules.customKey(table, entry.columns).length > 0;
+  const ofKey = hasCustomKey ? null : keyProblem(facts, { ...table, entry }, rules);
+  return operationProblem(facts, config) ?? captureProblem(facts, table) ?? ofKey;
 }
 
 /** A table that had the name `earlier` still gets changes, but they no longer reach its copies. */
