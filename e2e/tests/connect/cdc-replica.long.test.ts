@@ -171,7 +171,7 @@ for (const major of POSTGRES_VERSIONS)
       expect(copy.problems).toEqual([]);
     });
 
-    test.each(["snapshot", "read"])("CP25 an interrupted %s of a table without a key is a problem", async (kind) => {
+    test.each(["snapshot", "read"])("CP25 an interrupted %s of a table without a key truncates it", async (kind) => {
       const db = await CdcDatabase.create(server, TABLE, "INSERT INTO t VALUES (1)", LOG);
       const settings = { "snapshot.fetch.size": "1", "table.poll.interval.ms": "10" };
       const first = await db.start(settings);
@@ -180,7 +180,7 @@ for (const major of POSTGRES_VERSIONS)
       await first.next(1);
       await db.stop(first);
       const second = await db.start(settings, first.offsets);
-      await second.next(3);
-      expect(second.problems).toEqual([expect.stringMatching(/public\.log may have wrong rows.*has repeated rows/)]);
+      const [truncate] = await second.next(3);
+      expect([truncate!.value.value, second.problems]).toMatchObject([{ op: "t", source: { table: "log" } }, []]);
     });
   });
