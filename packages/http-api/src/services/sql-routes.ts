@@ -56,7 +56,9 @@ export function sqlRoutes(routes: RouteList, addresses: () => ServiceAddresses):
     description: "The problem document of an invalid statement has `line`, `column`, `offset` and `error_code`.",
     querystring: querySchema({
       format: Type.String({ description: "ndjson (default), sse or csv; replaces the Accept header" }),
-      from: Type.String({ description: "where a push query starts: earliest or latest" }),
+      from: Type.String({
+        description: "where a push query starts: earliest, latest, or current for a table's rows and a stream's end",
+      }),
     }),
     body: SCRIPT_BODY,
     response: replies(

@@ -14,6 +14,8 @@ export interface Session {
   readonly actor?: Actor;
   /** The options with which a `vitrine` command reaches this server as this caller. They hold no secret. */
   readonly clusterOptions?: string;
+  /** A push query that reads only tables starts with their rows, unless `auto.offset.reset` is set. */
+  readonly startsWithRows?: boolean;
   readonly properties: Map<string, string>;
   readonly variables: Map<string, string>;
   /** Aborted when the client disconnects. */

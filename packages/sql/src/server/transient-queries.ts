@@ -101,7 +101,11 @@ export class TransientQueries {
         const results = new Set(request.sources.filter((name) => state.sources.get(name)?.plan));
         return serve(await this.#pulls.start(query, catalog, { ...common, signal, plan, inferred, results }));
       }
-      const from = properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
+      const startsWithRows =
+        session.startsWithRows === true &&
+        !properties.isSet("auto.offset.reset") &&
+        request.sources.every((name) => catalog.source(name)?.kind === "TABLE");
+      const from = startsWithRows || properties.text("auto.offset.reset") === "earliest" ? "earliest" : "latest";
       const { root, columns } = request.plan;
       const hasAsterisk = query.items.some(({ kind }) => kind === "all");
       const undeclared = new Map(

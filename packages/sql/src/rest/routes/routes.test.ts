@@ -135,6 +135,21 @@ test("every encoding of a query has the model's rows", async () => {
   );
 });
 
+test("from=current starts a table with its rows, and a stream at its end", async () => {
+  const first = (source: string) => `SELECT id FROM ${source} EMIT CHANGES LIMIT 1;`;
+  expect(parsedLines(await send("/sql?from=current", first("totals")))).toContainEqual({ ID: expect.any(String) });
+  const push = await app.inject({
+    method: "POST",
+    url: "/sql?from=current",
+    payload: first("sales"),
+    payloadAsStream: true,
+  });
+  for await (const chunk of push.stream()) {
+    expect(String(chunk)).toContain("started_at_latest");
+    break;
+  }
+});
+
 test("each inserted row has its own acknowledgement, and an invalid one fails alone", async () => {
   const lines = [{ target: "notes" }, { id: 4, price: 1.25 }, { id: "four" }, { id: 5, tags: { a: [6] } }];
   const body = lines.map((line) => JSON.stringify(line)).join("\n");

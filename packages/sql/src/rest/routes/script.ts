@@ -34,9 +34,9 @@ const BODY_FIELDS = ["sql", "properties", "variables"];
 export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
   const run = async (request: FastifyRequest, reply: FastifyReply) => {
     const format = parameter(request, "format", ["ndjson", "sse", "csv"]) ?? negotiateFormat(request);
-    const from = parameter(request, "from", ["earliest", "latest"]);
-    const session = context.sessions.open(request, reply.raw);
-    if (from !== undefined) session.properties.set("auto.offset.reset", from);
+    const from = parameter(request, "from", ["earliest", "latest", "current"]);
+    const session = { ...context.sessions.open(request, reply.raw), startsWithRows: from === "current" };
+    if (from === "earliest" || from === "latest") session.properties.set("auto.offset.reset", from);
     const statements = splitScript(await readScript(request, session, context));
     checkOrder(statements, format);
     await runScript(reply, context, { session, statements, format, from });
@@ -55,7 +55,7 @@ export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
 }
 
 interface Script {
-  readonly from: "earliest" | "latest" | undefined;
+  readonly from: "earliest" | "latest" | "current" | undefined;
   readonly session: Session;
   readonly statements: readonly StatementText[];
   readonly format: Format;
