@@ -8,6 +8,7 @@ export * from "./body-memory.ts";
 export { countError, countRejection, type ErrorCounter, errorCounterOf, markCounted } from "./count-errors.ts";
 export { challengeFor, cookieValue, type Credentials, credentialsIn, urlTokenOf } from "./credentials.ts";
 export { clientHeaders, clusterOptionsFor } from "./client-commands.ts";
+export { matchesTag } from "./entity-tags.ts";
 export { guardRequests, SIGNED_OUT } from "./guard.ts";
 export * from "./security.ts";
 export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";

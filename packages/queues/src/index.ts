@@ -6,5 +6,6 @@ export { listDeadJobs } from "./dead-letters/list.ts";
 export { discardDeadJob, retryDeadJob } from "./dead-letters/one-job.ts";
 export { unknownDeadJob } from "./dead-letters/problems.ts";
 export { redriveDeadJobs } from "./dead-letters/redrive.ts";
-export { unknownQueue } from "./problems.ts";
+export { type LetterPosition, previewResend, resendLetters } from "./dead-letters/resend.ts";
+export { checkCount, unknownQueue } from "./problems.ts";
 export { Queues } from "./queues.ts";

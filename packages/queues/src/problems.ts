@@ -1,5 +1,7 @@
 /** The problem documents of queues. Clients branch on their `type`. */
 import { type AcknowledgementResult, httpProblem, type Problem } from "@vitrine/api";
+import { counted } from "@vitrine/core";
+import { throwProblem } from "@vitrine/operations";
 import type { SettleResult } from "@vitrine/protocol/types";
 
 export function unknownQueue(queue: string, detail = `queue ${queue} does not exist`): Problem {
@@ -117,4 +119,19 @@ export function settleProblem(status: Exclude<SettleResult["status"], "ok">, job
         extra,
       });
   }
+}
+
+/** Fails with 412 unless the queue is known to have at most `max` such jobs (QU22). Without `max`, it passes. */
+export function checkCount(queue: string, kind: "open" | "dead", count: number | null, max: number | undefined): void {
+  if (max === undefined || (count !== null && count <= max)) return;
+  const found = count === null ? `an unknown number of ${kind} jobs` : counted(count, `${kind} job`);
+  throwProblem(
+    httpProblem({
+      status: 412,
+      slug: "precondition-failed",
+      title: "Precondition failed",
+      detail: `queue ${queue} has ${found}, but the request allows at most ${max}, so nothing was changed`,
+      hint: `check the queue's counts, then retry with a higher max_${kind}`,
+    }),
+  );
 }

@@ -26,7 +26,7 @@ import type { DeadLetterTarget } from "./dead-letters/progress.ts";
 import { unsupported } from "./kafka/problems.ts";
 import { JobControl } from "./native/job-control.ts";
 import { NativeBackend } from "./native/native-backend.ts";
-import { unknownQueue } from "./problems.ts";
+import { checkCount, unknownQueue } from "./problems.ts";
 import { readTarget, StaleTargetError, TargetCache } from "./targets.ts";
 
 export class Queues {
@@ -172,11 +172,15 @@ export class Queues {
     await changeQueue(await this.#store(admin), await this.#existing(queue), settings);
   }
 
-  async purge(admin: Admin, queue: string): Promise<PurgeReply> {
+  /** With `jobsMax`, it fails with 412 if it would skip more jobs. */
+  async purge(admin: Admin, queue: string, jobsMax?: number): Promise<PurgeReply> {
     const { backend, storeFor } = await this.#choice.get();
     const target = await this.#existing(queue);
-    const purged = totalOf(await backend.partitions(target), "lag");
-    await purgeQueue(storeFor(admin), target);
+    const purged = await purgeQueue(storeFor(admin), target, async () => {
+      const lag = totalOf(await backend.partitions(target), "lag");
+      checkCount(queue, "open", lag, jobsMax);
+      return lag;
+    });
     const before = purged === null ? null : String(purged);
     admin.engine.noteAction("purge-queue", [{ of: "group", name: queue, field: "jobs", before, after: "0" }]);
     return { purged };

@@ -40,6 +40,14 @@ export const registryErrors = {
       `Schema being registered is incompatible with an earlier schema for subject "${subject}", details: ` +
         reasons.join("\n"),
     ),
+  /** Confluent has no conditional requests, and so no code for these two. */
+  hasChanged: (subject: string | null) =>
+    new RegistryError(
+      412,
+      `${subject === null ? "The default configuration" : `Subject '${subject}'`} was changed after you read it, ` +
+        "so the request was not carried out; read it again",
+    ),
+  exists: (subject: string | null) => new RegistryError(412, `Subject '${subject ?? ""}' already exists`),
   invalidSchema: (message: string) => new RegistryError(42201, `Invalid schema: ${message}`),
   /** The schema may be valid, but it is ambiguous or over its budget. */
   unusableSchema: (message: string) => new RegistryError(42201, message),

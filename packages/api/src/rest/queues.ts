@@ -13,8 +13,9 @@ import {
 import { ReadRecord } from "./records.ts";
 
 const TopicName = Type.String({ minLength: 1, maxLength: 249 });
-const Count = (description: string) =>
-  Nullable(Type.Integer({ minimum: 0, description: `${description}; null: unknown` }));
+const Count = (description: string) => Nullable(Type.Integer({ minimum: 0, description }));
+/** For a count that is described where it is summed. */
+const PartCount = () => Nullable(Type.Integer({ minimum: 0 }));
 const LockMs = Type.Integer({
   minimum: 1_000,
   maximum: 43_200_000,
@@ -49,29 +50,29 @@ export const CreateQueueBody = strictObject({
 export type CreateQueueBody = Static<typeof CreateQueueBody>;
 
 const JobLocation = { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema };
-const JobCounts = {
-  waiting: Count("jobs that can be received, counted in offsets"),
-  in_flight: Count("locked jobs"),
-  delayed: Count("jobs whose delay has not ended"),
-  accepted: Count("jobs accepted so far"),
-  failed: Count("jobs rejected or out of deliveries so far"),
-  lost: Count("offsets that retention.bytes or a record deletion removed before they were processed"),
-  oldest_age_ms: Count("age of the oldest waiting job, or 0 if none is waiting"),
-  failed_attempts: Type.Optional(Count("releases, rejections and expired locks so far")),
+const jobCounts = (count: typeof Count) => ({
+  waiting: count("jobs that can be received, counted in offsets"),
+  in_flight: count("locked jobs"),
+  delayed: count("jobs whose delay has not ended"),
+  accepted: count("jobs accepted so far"),
+  failed: count("jobs rejected or out of deliveries so far"),
+  lost: count("offsets that retention.bytes or a record deletion removed before they were processed"),
+  oldest_age_ms: count("age of the oldest waiting job, or 0 if none is waiting"),
+  failed_attempts: Type.Optional(count("releases, rejections and expired locks so far")),
   last_error: Type.Optional(
     Type.Object(
       { ...JobLocation, time_ms: Type.Integer(), reason: Type.String() },
       { description: "the last failed attempt under the current partition leaders; needs READ on its topic" },
     ),
   ),
-};
+});
 
 export const QueuePartition = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
   start_offset: Nullable(OffsetSchema),
-  lag: Count("jobs that are not complete"),
-  ...JobCounts,
+  lag: PartCount(),
+  ...jobCounts(PartCount),
 });
 export type QueuePartition = Static<typeof QueuePartition>;
 
@@ -81,7 +82,7 @@ export const QueueSummary = Type.Object({
   topics: Type.Array(Type.String()),
   paused: Nullable(Type.Boolean({ description: "null: the caller may not describe the group's configs" })),
   lag: Count("jobs that are not complete"),
-  ...JobCounts,
+  ...jobCounts(Count),
   dead: Count("jobs in the dead-letter topic that have not been redriven"),
   dead_letter_error: Type.Optional(
     Type.String({
@@ -97,7 +98,7 @@ export type QueueList = Static<typeof QueueList>;
 export const QueueDetail = Type.Object({
   ...QueueSummary.properties,
   settings: QueueSettings,
-  partitions: Type.Array(QueuePartition),
+  partitions: Type.Array(QueuePartition, { description: "the same counts by partition" }),
   members: Type.Array(Type.Object({ member_id: Type.String(), client_id: Type.String(), host: Type.String() }), {
     description: "Kafka share consumers, and gateways attached to Apache Kafka; HTTP workers do not join the group",
   }),
@@ -207,3 +208,10 @@ export const RedriveReply = Type.Object({
   }),
 });
 export type RedriveReply = Static<typeof RedriveReply>;
+
+/** Response of `POST /topics/{topic}/resend?positions=`. */
+export const ResendReply = Type.Object({
+  resent: Type.Integer({ minimum: 0 }),
+  skipped: Type.Array(RedriveReply.properties.skipped.items),
+});
+export type ResendReply = Static<typeof ResendReply>;

@@ -7,7 +7,7 @@ import type { StateRecord } from "./state-record.ts";
 
 export interface CommandFailure {
   readonly ok: false;
-  readonly kind: "unknown" | "exists" | "conflict" | "invalid" | "state";
+  readonly kind: "unknown" | "exists" | "conflict" | "changed" | "invalid" | "state";
   readonly message: string;
 }
 
@@ -19,6 +19,21 @@ export function commandFailure(kind: CommandFailure["kind"], message: string): C
 
 export function unknownConnector(name: string): CommandFailure {
   return commandFailure("unknown", `connector ${name} not found`);
+}
+
+/** Whether the caller expects this version of the connector, which is the offset of its configuration (CN30). */
+export type Expectation = (version: number) => boolean;
+
+/** Null if the connector is as expected, or if nothing is expected. */
+export function unmetExpectation(table: ConnectorTable, name: string, expects?: Expectation): CommandFailure | null {
+  const row = table.row(name);
+  if (expects === undefined || (row !== undefined && expects(row.configAt))) return null;
+  return commandFailure(
+    "changed",
+    row === undefined
+      ? `connector ${name} was deleted after you read it, so nothing was changed`
+      : `connector ${name} was reconfigured after you read it, so nothing was changed; read it again`,
+  );
 }
 
 export interface Configure {

@@ -15,6 +15,7 @@ const STATUSES: Readonly<Record<CommandFailure["kind"], number>> = {
   unknown: 404,
   exists: 409,
   conflict: 409,
+  changed: 412,
   invalid: 400,
   state: 400,
 };

@@ -18,6 +18,7 @@ import {
   validationBody,
 } from "./responses.ts";
 import { RestError, unwrap } from "./rest-error.ts";
+import { CONDITIONAL, expectationOf, tagged } from "./versions.ts";
 
 export interface ConnectRoutesOptions {
   readonly worker: ConnectWorker;
@@ -31,7 +32,7 @@ interface Path<Parameter extends string = never> {
 }
 
 /** A new object for each route, because hooks add to it. */
-const readingBody = () => ({ config: { skipsBodyGuard: true } });
+const readingBody = (config = {}) => ({ config: { skipsBodyGuard: true, ...config } });
 
 const ONE_TASK = narrowerRoute("to restart one task, name it", "POST", "/connectors/:name/tasks/:task/restart");
 
@@ -81,28 +82,33 @@ function connectorRoutes(app: FastifyInstance, connectors: Connectors, worker: C
     setCreated(reply, name);
     return infoBody(result.info);
   });
-  app.get<Path<"name">>("/connectors/:name", ({ params }) => infoBody(unwrap(connectors.info(params.name))));
-  app.delete<Path<"name">>("/connectors/:name", { config: { queryNames: ["force"] } }, async (request, reply) => {
+  app.get<Path<"name">>("/connectors/:name", ({ params }, reply) =>
+    infoBody(tagged(reply, unwrap(connectors.info(params.name)))),
+  );
+  const deleting = { config: { queryNames: ["force"], ...CONDITIONAL } };
+  app.delete<Path<"name">>("/connectors/:name", deleting, async (request, reply) => {
     const record = beginConfigChange(request, worker, request.params.name);
-    unwrap(await connectors.remove(request.params.name, { force: readFlag(request.query, "force") }));
+    const force = readFlag(request.query, "force");
+    unwrap(await connectors.remove(request.params.name, { force }, expectationOf(request)));
     record();
     return reply.code(204).send();
   });
-  app.get<Path<"name">>("/connectors/:name/config", ({ params }) =>
-    objectOf(unwrap(connectors.info(params.name)).config),
+  app.get<Path<"name">>("/connectors/:name/config", ({ params }, reply) =>
+    objectOf(tagged(reply, unwrap(connectors.info(params.name))).config),
   );
-  app.put<Path<"name">>("/connectors/:name/config", readingBody(), async (request, reply) => {
+  app.put<Path<"name">>("/connectors/:name/config", readingBody(CONDITIONAL), async (request, reply) => {
     const { name } = request.params;
     const record = beginConfigChange(request, worker, name);
     const config = readConfig(request.body);
-    const result = unwrap(await connectors.configure(name, config, { mustBeNew: false, initialState: null }));
+    const options = { mustBeNew: false, initialState: null, expects: expectationOf(request) };
+    const result = unwrap(await connectors.configure(name, config, options));
     record();
     if (result.created) setCreated(reply, name);
     return infoBody(result.info);
   });
-  app.patch<Path<"name">>("/connectors/:name/config", readingBody(), async (request) => {
+  app.patch<Path<"name">>("/connectors/:name/config", readingBody(CONDITIONAL), async (request) => {
     const record = beginConfigChange(request, worker, request.params.name);
-    const result = unwrap(await connectors.patch(request.params.name, readPatch(request.body)));
+    const result = unwrap(await connectors.patch(request.params.name, readPatch(request.body), expectationOf(request)));
     record();
     return infoBody(result.info);
   });
@@ -115,22 +121,27 @@ function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
     ["resume", "RUNNING", 202],
     ["stop", "STOPPED", 204],
   ] as const) {
-    const config = { skipsBodyGuard: action === "resume", deletesNoData: true };
+    const config = { skipsBodyGuard: action === "resume", deletesNoData: true, ...CONDITIONAL };
     app.put<Path<"name">>(`/connectors/:name/${action}`, { config }, async (request, reply) => {
-      unwrap(await connectors.setTarget(request.params.name, state));
+      unwrap(await connectors.setTarget(request.params.name, state, expectationOf(request)));
       recordOperation(request, "state", state.toLowerCase());
       return reply.code(status).send();
     });
   }
-  const config = { queryNames: ["includeTasks", "onlyFailed"], narrower: [ONE_TASK], deletesNoData: true };
+  const config = {
+    queryNames: ["includeTasks", "onlyFailed"],
+    narrower: [ONE_TASK],
+    deletesNoData: true,
+    ...CONDITIONAL,
+  };
   app.post<Path<"name">>("/connectors/:name/restart", { config }, async (request, reply) => {
     const { params, query } = request;
     const [includeTasks, onlyFailed] = [readFlag(query, "includeTasks"), readFlag(query, "onlyFailed")];
-    const before = unwrap(connectors.status(params.name));
-    unwrap(await connectors.restart(params.name, { includeTasks, onlyFailed }));
+    const before = connectors.status(params.name);
+    unwrap(await connectors.restart(params.name, { includeTasks, onlyFailed }, expectationOf(request)));
     recordOperation(request, "state", "restarted");
     if (!includeTasks && !onlyFailed) return reply.code(204).send();
-    return reply.code(202).send(statusBody(restarting(before, includeTasks, onlyFailed)));
+    return reply.code(202).send(statusBody(restarting(unwrap(before), includeTasks, onlyFailed)));
   });
 }
 

@@ -117,3 +117,28 @@ test.each([
   expect(response.json<Error>().message.split("Send: ")[1]).toBe(`POST ${url}`);
   expect((await app.inject({ method: "POST", url })).json<Error>().message).toMatch(/a b.* not (found|exist)/);
 });
+
+test("CN30 a request for a connector that was changed, deleted or recreated since it was read changes nothing", async () => {
+  const url = "/connectors/guarded";
+  const send = (method: "PUT" | "PATCH" | "POST" | "DELETE", path: string, body?: object, etag?: string) =>
+    app.inject({ method, url: url + path, ...(body && { body }), headers: etag ? { "if-match": etag } : {} });
+  const config = { "connector.class": "Counting", topic: "guarded", upTo: "1" };
+  const read = async () => String((await app.inject(url)).headers["etag"]);
+  const changes = (etag: string) => [
+    send("PUT", "/config", { ...config, upTo: "9" }, etag),
+    send("PATCH", "/config", { upTo: "9" }, etag),
+    ...["/pause", "/resume", "/stop"].map((path) => send("PUT", path, undefined, etag)),
+    send("POST", "/restart", undefined, etag),
+    send("DELETE", "", undefined, etag),
+  ];
+  await send("PUT", "/config", config);
+  const first = await read();
+  expect((await send("PATCH", "/config", { upTo: "2" }, first)).statusCode).toBe(200);
+  for (const other of [async () => {}, () => send("DELETE", ""), () => send("PUT", "/config", config)]) {
+    await other();
+    const before = await read();
+    expect(new Set((await Promise.all(changes(first))).map(({ statusCode }) => statusCode))).toEqual(new Set([412]));
+    expect(await read()).toBe(before);
+  }
+  expect((await send("DELETE", "", undefined, await read())).statusCode).toBe(204);
+});

@@ -7,6 +7,7 @@ import {
   setTarget,
   configure,
   type Decision,
+  type Expectation,
   patchOf,
   type CommandFailure,
   commandFailure,
@@ -14,6 +15,7 @@ import {
   type RestartRequest,
   restartTask,
   unknownConnector,
+  unmetExpectation,
 } from "../cluster/commands.ts";
 import { type ConnectorRow, defaultsOf, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { Unit, UnitStatus } from "../cluster/status-table.ts";
@@ -46,6 +48,8 @@ export type CommandResult<Value> = { readonly ok: true; readonly value: Value } 
 export interface ConnectorInfo {
   readonly name: string;
   readonly config: Settings;
+  /** It changes with every configuration, and is never reused. */
+  readonly version: number;
   readonly type: "source" | "sink" | "unknown";
   readonly target: TargetState;
   /** None while it is stopped. */
@@ -69,6 +73,7 @@ export interface Validation {
 interface ConfigureOptions {
   readonly mustBeNew: boolean;
   readonly initialState: TargetState | null;
+  readonly expects?: Expectation | undefined;
 }
 
 export interface Configured {
@@ -105,7 +110,7 @@ export class Connectors {
 
   /** Validates first: a connector that cannot run is not created. */
   configure(name: string, given: Settings, options: ConfigureOptions): Promise<CommandResult<Configured>> {
-    return this.#inTurn(name, () => this.#configure(name, given, options));
+    return this.#inTurn(name, options.expects, () => this.#configure(name, given, options));
   }
 
   async #configure(name: string, given: Settings, options: ConfigureOptions): Promise<CommandResult<Configured>> {
@@ -129,31 +134,41 @@ export class Connectors {
         plugin.type === "sink" && sinkGroup(name, config) === defaultSinkGroup(name),
       );
     const created = connectors.row(name) === undefined;
-    // Another worker may have created the connector meanwhile.
-    const again = configure(connectors, { name, config, ...options });
+    // Another worker may have created, changed or deleted the connector meanwhile.
+    const again =
+      unmetExpectation(connectors, name, options.expects) ?? configure(connectors, { name, config, ...options });
     if (!again.ok) return again;
     await this.#worker.state.writeConnectors(again.records);
     const info = this.info(name);
     return info.ok ? { ok: true, value: { created, info: info.value } } : info;
   }
 
-  patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
-    return this.#inTurn(name, async () => {
+  patch(
+    name: string,
+    patch: ReadonlyMap<string, string | null>,
+    expects?: Expectation,
+  ): Promise<CommandResult<Configured>> {
+    return this.#inTurn(name, expects, async () => {
       const row = this.#worker.state.connectors.row(name);
       if (row === undefined) return unknownConnector(name);
       // Patching the masked values subjects the stored secrets to CN61.
       const patched = patchOf(this.#worker.secrets.mask(row.config), patch);
-      return this.#configure(name, patched, { mustBeNew: false, initialState: null });
+      return this.#configure(name, patched, { mustBeNew: false, initialState: null, expects });
     });
   }
 
-  remove(name: string, { force } = { force: false }): Promise<CommandResult<null>> {
-    return this.#inTurn(name, async () => this.#execute(await deleteConnector(this.#worker, name, force)));
+  remove(name: string, { force } = { force: false }, expects?: Expectation): Promise<CommandResult<null>> {
+    return this.#inTurn(name, expects, async () => this.#execute(await deleteConnector(this.#worker, name, force)));
   }
 
   /** Serializes the changes of one connector, so that no patch is lost and none interrupts a deletion. */
-  async #inTurn<Result>(name: string, change: () => Promise<Result>): Promise<Result> {
-    const done = (this.#changes.get(name) ?? Promise.resolve()).then(change, change);
+  async #inTurn<Value>(
+    name: string,
+    expects: Expectation | undefined,
+    change: () => Promise<CommandResult<Value>>,
+  ): Promise<CommandResult<Value>> {
+    const checked = async () => unmetExpectation(this.#worker.state.connectors, name, expects) ?? change();
+    const done = (this.#changes.get(name) ?? Promise.resolve()).then(checked, checked);
     this.#changes.set(name, done);
     try {
       return await done;
@@ -162,12 +177,13 @@ export class Connectors {
     }
   }
 
-  setTarget(name: string, target: TargetState): Promise<CommandResult<null>> {
-    return this.#inTurn(name, () => this.#execute(setTarget(this.#worker.state.connectors, name, target)));
+  setTarget(name: string, target: TargetState, expects?: Expectation): Promise<CommandResult<null>> {
+    return this.#inTurn(name, expects, () => this.#execute(setTarget(this.#worker.state.connectors, name, target)));
   }
 
-  restart(name: string, request: RestartRequest): Promise<CommandResult<null>> {
-    return this.#execute(restartConnector(this.#worker.state.connectors, name, request));
+  restart(name: string, request: RestartRequest, expects?: Expectation): Promise<CommandResult<null>> {
+    const { connectors } = this.#worker.state;
+    return this.#execute(unmetExpectation(connectors, name, expects) ?? restartConnector(connectors, name, request));
   }
 
   restartTask(name: string, task: number): Promise<CommandResult<null>> {
@@ -313,12 +329,13 @@ export class Connectors {
     return state.statuses.of(unit) ?? UNASSIGNED;
   }
 
-  #infoOf({ name, config, target, tasks }: ConnectorRow): ConnectorInfo {
+  #infoOf({ name, config, configAt, target, tasks }: ConnectorRow): ConnectorInfo {
     const { catalog, secrets } = this.#worker;
     const type = catalog.find(config.get("connector.class") ?? "", "source", "sink")?.type;
     return {
       name,
       config: secrets.mask(config),
+      version: configAt,
       target,
       type: type === "source" || type === "sink" ? type : "unknown",
       tasks: target === "STOPPED" ? [] : tasks.map((task) => secrets.mask(task, config)),

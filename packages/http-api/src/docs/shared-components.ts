@@ -45,7 +45,7 @@ function withSharedErrors(responses: Operation["responses"]): Operation["respons
   const types = Object.keys(responses[200]?.content ?? {});
   if (types.length > 0 && !types.some((type) => /^text\/|\/(json|octet-stream)$/.test(type)))
     others.push(["2XX", { description: "Success, for clients that do not parse this media type" }]);
-  const description = errors.length === 0 ? "Error" : `Errors: ${errors.join(", ")}`;
+  const description = errors.length === 0 ? "Error" : `Errors ${errors.join(" ")}`;
   return { ...objectOf(others), default: { $ref: "#/components/responses/Problem", description } };
 }
 

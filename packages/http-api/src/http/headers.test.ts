@@ -1,9 +1,9 @@
 /** The rules for request headers, with examples from RFC 9110 and the CloudEvents HTTP binding. */
 import type { FastifyRequest } from "fastify";
+import { matchesTag } from "@vitrine/http-server";
 import { expect, test } from "vitest";
 import { attributesIn, attributesOut, eventsOfBatch } from "./cloud-events.ts";
 import { acceptsGzip } from "./compression.ts";
-import { matchesTag } from "./etag.ts";
 import { checkIfMatch, tagOf } from "./if-match.ts";
 import { negotiate } from "./negotiation.ts";
 

@@ -4,16 +4,16 @@
  * simultaneous changes can still both succeed.
  */
 import { createHash } from "node:crypto";
+import { matchesTag } from "@vitrine/http-server";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { matchesTag } from "./etag.ts";
 
 /** For the schema of a route that takes If-Match. */
 export const IfMatchHeaders = Type.Object({
   "if-match": Type.Optional(
     Type.String({
-      description: "expected ETag, a comma-separated list of ETags, or * for any; 412 if none matches",
+      description: "expected ETags, or * for any",
     }),
   ),
 });

@@ -11,6 +11,7 @@ const REQUEST_HEADERS = ["accept", "content-type", "content-length", "transfer-e
 const RESPONSE_HEADERS = [
   "content-type",
   "location",
+  "etag",
   "cache-control",
   "retry-after",
   "ratelimit",

@@ -66,6 +66,7 @@ export function apiAreas(router: LazyRouter, context: HttpContext, options: Rout
   add(/\/trace$/, async (to) => (await import("./trace.ts")).traceRoutes(to, options, gate));
   add(/^\/queues/, async (to) => (await import("./queues.ts")).queueRoutes(to, context));
   add(/^\/queues/, async (to) => (await import("./queue-jobs.ts")).queueJobRoutes(to, context, gate));
+  add(/\/resend$/, async (to) => (await import("./resend.ts")).resendRoute(to));
   add(/^\/streams/, async (to) => (await import("./streams.ts")).streamsRoutes(to));
   add(/^\/cluster\/connectors/, async (to) => (await import("./connectors.ts")).connectorRoutes(to));
   add(/^\/sql/, async (to) => (await import("../services/sql-routes.ts")).sqlRoutes(to, services));

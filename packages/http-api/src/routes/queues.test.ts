@@ -248,3 +248,24 @@ test("settings change, misplaced options are rejected, and a missing dead-letter
   expect(await status("DELETE", "/queues/mail?missing_ok=1")).toBe(204);
   expect((await get<QueueList>("/queues")).data).toMatchObject([{ queue: "audit-mail" }]);
 });
+
+test("QU22 QD10 a change does no more than its conditions allow, and a recreated queue has no dead jobs", async () => {
+  const { call, get, pass, receive, send, status } = await withQueue([2, 2]);
+  const [job] = await receive("max=1");
+  await call("POST", `/queues/mail/jobs/${job!.receipt}/reject`);
+  await pass(2_000);
+  const stale = { "if-match": String((await send("GET", "/queues/mail")).headers["etag"]) };
+  await call("PATCH", "/queues/mail", { max_deliveries: 3 }, stale);
+  expect([
+    await status("PATCH", "/queues/mail", { max_deliveries: 4 }, stale),
+    await status("PUT", "/queues/mail", { max_deliveries: 4 }, { "if-none-match": "*" }),
+    await status("POST", "/queues/mail/purge?max_open=2"),
+    await status("DELETE", "/queues/mail?max_open=2"),
+    await status("DELETE", "/queues/mail?max_dead=0"),
+  ]).toEqual([412, 412, 412, 412, 412]);
+  expect(await get("/queues/mail")).toMatchObject({ lag: 3, dead: 1, settings: { max_deliveries: 3 } });
+  expect(await call("POST", "/queues/mail/purge?max_open=3")).toEqual({ purged: 3 });
+  await call("DELETE", "/queues/mail?max_open=0&max_dead=1");
+  expect(await call("PUT", "/queues/mail", { topic: "jobs" }, { "if-none-match": "*" })).toMatchObject({ dead: 0 });
+  expect(await get("/queues/mail/dead")).toEqual({ jobs: [] });
+});

@@ -12,9 +12,10 @@ import {
   QueueList,
   RedriveReply,
 } from "@vitrine/api";
-import { throwProblem, withSideEffects } from "@vitrine/operations";
+import { expectedProblem, rejectRequest, throwProblem, withSideEffects } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import {
+  checkCount,
   discardDeadJob,
   listDeadJobs,
   redriveDeadJobs,
@@ -22,10 +23,11 @@ import {
   unknownDeadJob,
   unknownQueue,
 } from "@vitrine/queues";
-import type { FastifyReply } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onQueue } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import { withDeadLetterError } from "../queues/dead-letter-error.ts";
@@ -55,7 +57,11 @@ const Listed = Type.Integer({
   description: `maximum number of jobs; default ${LISTED_DEFAULT}`,
 });
 const ListQueuesQuery = querySchema({ ...CoordinatorListQuery.properties, prefix: Type.String({ maxLength: 1_000 }) });
+const atMost = (jobs: string) => Type.Integer({ minimum: 0, description: `412 if it has more ${jobs}` });
+const PurgeQuery = querySchema({ max_open: atMost("open jobs (lag)") });
 const DeleteQuery = querySchema({
+  max_open: PurgeQuery.properties.max_open,
+  max_dead: atMost("dead jobs"),
   missing_ok: Type.Boolean({ description: "return 204 even if the queue does not exist" }),
 });
 const OpenJobsQuery = querySchema({
@@ -84,7 +90,7 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     tags: ["queues"],
     operationId: "listQueues",
     permission: { checkedBy: "includes only the queues whose group the caller may DESCRIBE" },
-    summary: "List queues by name, with their job counts; every share group is a queue",
+    summary: "List queues by name, with job counts, which are null if unknown; every share group is a queue",
     querystring: ListQueuesQuery,
     response: replies({ 200: QueueList }, [422, 503]),
     async handler(request, reply) {
@@ -109,13 +115,22 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
       "The body is optional. A new queue reads only committed records. Needs READ on the topic, WRITE on the " +
       "dead-letter topic, and CREATE on those that are missing.",
     params: QueueParams,
+    headers: Type.Object({ "if-none-match": Type.Optional(Type.String({ description: "*: only create the queue" })) }),
     ...optionalBody(CreateQueueBody),
-    response: replies({ 200: QueueDetail, 201: QueueDetail }, [400, 409, 415, 422, 501, 503]),
-    async handler({ raw, params: { queue }, admin, identity, services: { queues } }, reply) {
+    response: replies({ 200: QueueDetail, 201: QueueDetail }, [400, 409, 412, 415, 422, 501, 503]),
+    async handler({ raw, headers, params: { queue }, admin, identity, services: { queues } }, reply) {
       if (queue === "." || queue === "..")
         rejectParameter("queue", `must not be "${queue}", which clients remove from URLs`, "use another name");
       const body = await readJson(raw, CreateQueueBody, { idleMs, empty: {} });
       if (body.topic !== undefined) authorizeTopics(identity, "READ", [body.topic]);
+      // A queue whose topic was deleted is created again.
+      if (headers["if-none-match"] === "*" && (await queues.describe(queue).catch(nullIfUnknown))?.topics.length)
+        rejectRequest({
+          status: 412,
+          slug: "queue-exists",
+          title: "Queue exists",
+          detail: `queue ${queue} already exists`,
+        });
       const isCreated = await queues.put(admin, queue, body);
       return reply.code(isCreated ? 201 : 200).send(await withSideEffects("applied", queues.describe(queue)));
     },
@@ -128,8 +143,10 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     summary: "Describe a queue: settings, job counts per partition, and Kafka share consumers",
     params: QueueParams,
     response: replies({ 200: QueueDetail }, [404, 409, 422, 501, 503]),
-    handler: async (request, reply) =>
-      uncached(reply).send(withDeadLetterError(request, await request.services.queues.describe(request.params.queue))),
+    async handler(request, reply) {
+      const detail = await request.services.queues.describe(request.params.queue);
+      return uncached(reply).header("etag", settingsTag(detail)).send(withDeadLetterError(request, detail));
+    },
   });
 
   addRoute(routes, "PATCH", "/queues/:queue", {
@@ -138,10 +155,15 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     permission: onQueue("DESCRIBE", "ALTER_CONFIGS"),
     summary: "Change a queue's settings, or pause it",
     params: QueueParams,
+    headers: IfMatchHeaders,
     body: bodies({ "application/json": ChangeQueueBody }),
-    response: replies({ 200: QueueDetail }, [400, 404, 409, 415, 422, 501, 503]),
-    async handler({ raw, params: { queue }, admin, services: { queues } }) {
-      await queues.change(admin, queue, await readJson(raw, ChangeQueueBody, { idleMs }));
+    response: replies({ 200: QueueDetail }, [400, 404, 409, 412, 415, 422, 501, 503]),
+    async handler(request) {
+      const { queue } = request.params;
+      const { queues } = request.services;
+      const changes = await readJson(request.raw, ChangeQueueBody, { idleMs });
+      await checkSettings(request, queue);
+      await queues.change(request.admin, queue, changes);
       return withSideEffects("applied", queues.describe(queue));
     },
   });
@@ -150,12 +172,17 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     tags: ["queues"],
     operationId: "deleteQueue",
     permission: onQueue("DELETE", "ALTER_CONFIGS"),
-    summary: "Delete a queue's progress and settings; its topics remain",
+    summary: "Delete a queue's progress, dead jobs and settings; its topics remain",
     description: "Its workers get no more jobs. On Apache Kafka, stop them first: a receive creates the queue again.",
     params: QueueParams,
     querystring: DeleteQuery,
-    response: replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]),
+    response: replies({ 204: Type.Null() }, [404, 409, 412, 422, 501, 503]),
     async handler({ params: { queue }, query, admin, services }, reply) {
+      if (query.max_open !== undefined || query.max_dead !== undefined) {
+        const { lag = 0, dead = 0 } = (await services.queues.describe(queue).catch(nullIfUnknown)) ?? {};
+        checkCount(queue, "open", lag, query.max_open);
+        checkCount(queue, "dead", dead, query.max_dead);
+      }
       if (!(await services.queues.delete(admin, queue)) && query.missing_ok !== true) throwProblem(unknownQueue(queue));
       return reply.code(204).send();
     },
@@ -167,9 +194,10 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     permission: onQueue("READ"),
     summary: "Skip all waiting, delayed and in-flight jobs; the records stay in the topic",
     params: QueueParams,
-    response: replies({ 200: PurgeReply }, [404, 409, 422, 501, 503]),
-    async handler({ params, admin, services }) {
-      return services.queues.purge(admin, params.queue);
+    querystring: PurgeQuery,
+    response: replies({ 200: PurgeReply }, [404, 409, 412, 422, 501, 503]),
+    async handler({ params, query, admin, services }) {
+      return services.queues.purge(admin, params.queue, query.max_open);
     },
   });
 
@@ -290,6 +318,21 @@ function singleJobRoutes(routes: RouteList): void {
       return reply.code(204).send();
     },
   });
+}
+
+function settingsTag({ topics, settings }: QueueDetail): string {
+  return tagOf([topics, settings]);
+}
+
+async function checkSettings(request: FastifyRequest, queue: string): Promise<void> {
+  if (request.headers["if-match"] === undefined) return;
+  const detail = await request.services.queues.describe(queue).catch(nullIfUnknown);
+  checkIfMatch(request, detail && settingsTag(detail), `the settings of queue ${queue}`);
+}
+
+function nullIfUnknown(error: unknown): null {
+  if (expectedProblem(error)?.status === 404) return null;
+  throw error;
 }
 
 function uncached(reply: FastifyReply): FastifyReply {

@@ -112,7 +112,7 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
       if ("problem" in checked) {
         if (checked.problem.status !== 401) rejectUnauthenticated(checked);
         // Clients would interpret a 401 as an expired session.
-        const detail = "current_password is wrong";
+        const detail = "the current password is wrong";
         rejectRequest({ status: 403, slug: "wrong-password", title: "Wrong password", detail });
       }
       await accounts.changePassword(user, body.password, actorOf(request));

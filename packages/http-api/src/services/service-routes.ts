@@ -3,7 +3,7 @@
  * own server. The guard has already checked the request, so the headers that it checked are not forwarded.
  */
 import { urlToHttpOptions } from "node:url";
-import { ownValue } from "@vitrine/core";
+import { objectOf, ownValue } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -17,6 +17,8 @@ export type ServiceTarget = Pick<ProxyTarget, "isHttps" | "hostname" | "port">;
 
 /** The first call starts the service, and some requests contact external systems. */
 const RESPONSE_TIMEOUT_MS = 90_000;
+/** The service evaluates them, or rejects the request. */
+const PRECONDITIONS = ["if-match", "if-none-match"] as const;
 
 export function serviceRoutes(routes: RouteList, addresses: () => ServiceAddresses): void {
   routes.route<{ Params: { name: string; "*": string } }>({
@@ -26,13 +28,20 @@ export function serviceRoutes(routes: RouteList, addresses: () => ServiceAddress
     config: {
       allowedWhenReadOnly: true,
       skipsBodyGuard: true,
+      preconditions: PRECONDITIONS,
       permission: { checkedBy: "the service authorizes the request" },
     },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler(request, reply) {
-      const { url, params } = request;
+      const { url, params, headers } = request;
       const prefix = `/services/${params.name}`;
-      const onward = { path: url.slice(url.indexOf(`${prefix}/`) + prefix.length), idleTimeoutMs: RESPONSE_TIMEOUT_MS };
+      const onward = {
+        path: url.slice(url.indexOf(`${prefix}/`) + prefix.length),
+        headers: objectOf(
+          PRECONDITIONS.flatMap((name) => (headers[name] === undefined ? [] : [[name, headers[name]]])),
+        ),
+        idleTimeoutMs: RESPONSE_TIMEOUT_MS,
+      };
       return callService(request, addresses(), params.name, (target) =>
         proxyRequest(request, reply, { ...target, ...onward }),
       );

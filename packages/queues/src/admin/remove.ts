@@ -2,20 +2,30 @@
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
 import { problemOf, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
+import { discardAllDeadJobs } from "../dead-letters/discard-all.ts";
 import { notAQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
 import { logOffsets } from "./create.ts";
 import { markCreated } from "./creation-marker.ts";
-import { removals } from "./settings.ts";
+import { removals, settingsOf } from "./settings.ts";
 import type { QueueStore } from "./store.ts";
 
-/** Moves the start offsets to the end of the logs, which invalidates all receipts. */
-export async function purgeQueue(store: QueueStore, { queue, topics }: QueueTarget): Promise<void> {
-  if (topics.length === 0) return;
+/**
+ * Moves the start offsets to the end of the logs, which invalidates all receipts. `count` may reject the purge. It runs
+ * after the ends are fixed, so it sees every job that is skipped, also while jobs arrive.
+ */
+export async function purgeQueue<Count>(
+  store: QueueStore,
+  { queue, topics }: QueueTarget,
+  count: () => Promise<Count>,
+): Promise<Count> {
+  if (topics.length === 0) return count();
   const { admin } = store;
   const ends = topics.map(async ({ name }) => logOffsets(admin, await findTopic(admin.engine, name), "latest"));
   const offsets = (await Promise.all(ends)).flat();
+  const counted = await count();
   await store.whileEmpty(queue, () => admin.alterShareOffsets(queue, offsets)).catch(explainMembers(queue, "purged"));
+  return counted;
 }
 
 /** Returns whether the queue existed. Its configs are removed either way, so a repeat completes a partial deletion. */
@@ -38,6 +48,9 @@ export async function deleteQueue(store: QueueStore, queue: string): Promise<boo
 
 async function removeConfigs(store: QueueStore, queue: string): Promise<void> {
   const configs = await store.readConfigs(queue);
+  // First, because the configs name the topic, and let the queue's users store this progress.
+  const deadLetterTopic = settingsOf(configs).dead_letter_topic;
+  if (deadLetterTopic !== null) await discardAllDeadJobs(store.admin.engine, queue, deadLetterTopic);
   const changes = removals(configs);
   if (changes.length === 0) return;
   await store.writeConfigs(queue, changes, []);

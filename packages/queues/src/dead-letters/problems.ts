@@ -7,7 +7,7 @@ export function redriveInProgress(queue: string): Problem {
     status: 409,
     slug: "redrive-in-progress",
     title: "Redrive in progress",
-    detail: `another redrive of queue ${queue} is in progress`,
+    detail: `another redrive of ${queue} is in progress`,
     hint: "retry when it has finished; if its server has crashed, its lock expires within about a minute",
     retriable: true,
   });

@@ -77,7 +77,7 @@ function subjectOfSettings(call: Call): string | null {
 }
 
 /** The call, with `within` added to its reads and changes. */
-export function withRule(call: Call, { within }: RouteRule): Call {
+export function withRule(call: Call, { within }: Pick<RouteRule, "within">): Call {
   if (within === undefined) return call;
   const { registry } = call;
   return {

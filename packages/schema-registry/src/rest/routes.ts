@@ -6,6 +6,7 @@ import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastif
 import { budgeted } from "../budget/budgeted-registry.ts";
 import { RegistryError } from "../registry-error.ts";
 import { audited } from "./audit.ts";
+import { conditionOf, tagging } from "./conditions.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
 import { parsePath } from "./path.ts";
 import {
@@ -47,6 +48,15 @@ const readClusterId: Route = ({ clusterId }) => ({
 });
 
 const READ_ONLY_POSTS: ReadonlySet<Route> = new Set([nothing, subjects.findSchema, settings.checkCompatibility]);
+
+const TAGGED: ReadonlySet<Route> = new Set([subjects.listVersions, settings.readSettings]);
+const PRECONDITIONS = new Map<Route, readonly ("if-match" | "if-none-match")[]>([
+  [subjects.registerSchema, ["if-match", "if-none-match"]],
+  [subjects.removeSubject, ["if-match"]],
+  [subjects.removeVersion, ["if-match"]],
+  [settings.writeSettings, ["if-match"]],
+  [settings.removeSettings, ["if-match"]],
+]);
 
 const ONE_VERSION = narrowerRoute("to delete one version, name it", "DELETE", "/subjects/:subject/versions/:version");
 
@@ -111,10 +121,13 @@ export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app
         allowedWhenReadOnly: READ_ONLY_POSTS.has(route),
         skipsBodyGuard: method !== "DELETE",
         narrower: route === subjects.removeSubject ? [ONE_VERSION] : [],
+        preconditions: PRECONDITIONS.get(route) ?? [],
       },
       async handler(request, reply) {
         const call = callOf(request, options);
-        const result = rule.before?.(call) ?? (await route(withRule(call, rule)));
+        const condition = TAGGED.has(route) ? tagging(reply) : PRECONDITIONS.has(route) ? conditionOf(request) : {};
+        // The permission is checked first.
+        const result = rule.before?.(call) ?? (await route(withRule(withRule(call, rule), condition)));
         if (result instanceof RegistryError) sendError(reply, result);
         else void reply.send(result instanceof PlainText ? result.text : result);
         return reply;

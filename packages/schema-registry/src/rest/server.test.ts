@@ -90,3 +90,27 @@ test("the advice for a version deletes only that, in the request's context (HS16
   const url = `${paths[0]!}?permanent=false&forward=true`;
   expect((await app.inject({ method: "DELETE", url, body: '{"subject":"a b"}' })).json()).toEqual([1, 2]);
 });
+
+test("a change with a condition is rejected once the subject's versions or settings have changed", async () => {
+  const send = async (request: string, headers: Record<string, string> = {}, body?: object) => {
+    const [method, url] = request.split(" ") as ["PUT", string];
+    return (await app.inject({ method, url, headers, ...(body && { body }) })).statusCode;
+  };
+  const read = async () => ({ "if-match": String((await app.inject("/subjects/held/versions")).headers["etag"]) });
+  const register = (type: string, headers = {}) =>
+    send("POST /subjects/held/versions", headers, { schema: `"${type}"` });
+  expect([await register("int", { "if-none-match": "*" }), await register("long", { "if-none-match": "*" })]).toEqual([
+    200, 412,
+  ]);
+  for (const change of [() => register("long"), () => send("PUT /config/held", {}, { compatibility: "NONE" })]) {
+    const stale = await read();
+    expect(await change()).toBe(200);
+    const current = await read();
+    for (const path of ["/subjects/held", "/subjects/held/versions/1", "/config/held"])
+      expect(await send(`DELETE ${path}`, stale)).toBe(412);
+    expect(await send("PUT /config/held", stale, { compatibility: "FULL" })).toBe(412);
+    expect(await register("double", stale)).toBe(412);
+    expect(await read()).toEqual(current);
+  }
+  expect(await send("DELETE /subjects/held", await read())).toBe(200);
+});

@@ -112,6 +112,18 @@ test("a role replaces the previous one and keeps other ACLs, and a deletion remo
   expect(await users()).toEqual(["bob null", "carol viewer"]);
 });
 
+test("with If-Match, a user who has gained an ACL is not deleted, and a deleted one is not recreated", async () => {
+  const { call, send, status } = await start();
+  const read = async () => ({ "if-match": String((await send("GET", "/users/bob")).headers["etag"]) });
+  const stale = await read();
+  await call("POST", "/acls", { acls: [row("bob ALLOW READ TOPIC LITERAL users *")] });
+  expect(await status("DELETE", "/users/bob", undefined, stale)).toBe(412);
+  const current = await read();
+  expect(await status("DELETE", "/users/bob", undefined, current)).toBe(204);
+  expect(await status("PUT", "/users/bob", { role: "admin" }, current)).toBe(412);
+  expect(await status("GET", "/users/bob")).toBe(404);
+});
+
 test.each([
   ["alice", ["admin", "alice"]],
   ["bob", ["admin", "bob"]],

@@ -5,6 +5,7 @@ import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import { expectedProblem, rejectRequest, withSideEffects } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import { readJson } from "../../body/read-json.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../../http/if-match.ts";
 import type { HttpContext } from "../../options.ts";
 import { missingDeadLetterAccess } from "../../queues/dead-letter-error.ts";
 import { addRoute } from "../../routes/add-route.ts";
@@ -38,16 +39,19 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
     operationId: "listUserDependents",
     summary: "List the queues and SQL queries that stop if a user is disabled or deleted",
     response: replies({ 200: UserDependents }, [503]),
-    handler: async (request, reply) =>
-      reply.header("cache-control", "no-store").send(await dependentsOf(request, request.params.name)),
+    async handler(request, reply) {
+      const dependents = await dependentsOf(request, request.params.name);
+      return reply.headers({ "cache-control": "no-store", etag: dependentsTag(dependents) }).send(dependents);
+    },
   });
   addRoute(routes, "POST", "/users/:name/transfer", {
     ...common,
     operationId: "transferUserDependents",
     summary: "Transfer a user's queues and SQL queries to another user, also after its deletion",
     description: "Nothing is transferred if the new owner lacks a permission. Returns what was transferred.",
+    headers: IfMatchHeaders,
     body: bodies({ "application/json": TransferBody }),
-    response: replies({ 200: UserDependents }, [400, 415, 422, 501, 503]),
+    response: replies({ 200: UserDependents }, [400, 412, 415, 422, 501, 503]),
     async handler(request) {
       const { name: user } = request.params;
       const actor = actorOf(request);
@@ -58,6 +62,7 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
       const sso = request.identity.principal.name === to ? request.identity.principal.sso : undefined;
       const owner: Principal = { type: "User", name: to, ...(sso && { sso }) };
       const found = await dependentsOf(request, user);
+      checkIfMatch(request, dependentsTag(found), `the queues and queries of ${user}`);
       for (const queue of found.queues) await checkQueue(request, queue, owner);
       // The SQL service checks all queries before it transfers one, so it goes first.
       const queries = found.queries.length > 0 ? await ownedQueries(request, addresses(), { user, to }) : [];
@@ -69,6 +74,10 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
       return { ...found, queries };
     },
   });
+}
+
+function dependentsTag({ queues, queries }: UserDependents): string {
+  return tagOf([queues.toSorted(), queries.toSorted()]);
 }
 
 async function checkQueue({ context, services }: FastifyRequest, queue: string, owner: Principal): Promise<void> {

@@ -6,8 +6,10 @@ import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import { type Admin, KafkaError } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import { aclsOfRole, hasRole, type Role, roleOf, ROLES } from "@vitrine/security";
+import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { readJson } from "../../body/read-json.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../../http/if-match.ts";
 import { querySchema } from "../../http/query.ts";
 import type { HttpContext } from "../../options.ts";
 import { addRoute } from "../../routes/add-route.ts";
@@ -60,6 +62,9 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
       rejectSuperUser(name);
   };
   const readUser = async (admin: Admin, name: string) => (await readUsers(admin, store, name)).get(name);
+  const userTag = (user: User) => tagOf([rowOf(user), user.acls.map(aclKey).toSorted()]);
+  const checkUnchanged = (request: FastifyRequest, name: string, user: User | undefined) =>
+    checkIfMatch(request, user === undefined ? null : userTag(user), `the credentials and ACLs of user ${name}`);
   addRoute(routes, "GET", "/users", {
     permission: DESCRIBE_CLUSTER,
     tags: ["security"],
@@ -81,7 +86,7 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
     response: replies({ 200: UserRow }, [404, 503]),
     async handler({ admin, params: { name } }, reply) {
       const user = (await readUser(admin, name)) ?? rejectUnknown(name);
-      return reply.header("cache-control", "no-store").send(rowOf(user));
+      return reply.headers({ "cache-control": "no-store", etag: userTag(user) }).send(rowOf(user));
     },
   });
   addRoute(routes, "PUT", "/users/:name", {
@@ -91,7 +96,10 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
     summary: "Create, disable or enable a user, or change its password or role",
     description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
     params: UserParams,
-    headers: Type.Object({ "if-none-match": Type.Optional(Type.String({ description: "*: only create the user" })) }),
+    headers: Type.Object({
+      ...IfMatchHeaders.properties,
+      "if-none-match": Type.Optional(Type.String({ description: "*: only create the user" })),
+    }),
     body: bodies({ "application/json": PutUserBody }),
     response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 501, 503]),
     async handler(request, reply) {
@@ -103,6 +111,7 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
       });
       checkName(name, password !== undefined);
       const before = await readUser(admin, name);
+      checkUnchanged(request, name, before);
       if (before !== undefined && headers["if-none-match"] === "*")
         rejectRequest({
           status: 412,
@@ -140,12 +149,14 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
     summary: "Delete a user with its ACLs and API tokens, and end its sessions and connections",
     description: "Its queues and queries stop until they are transferred; `GET /users/{name}/dependents` lists them.",
     params: UserParams,
-    response: replies({ 204: Type.Null() }, [404, 409, 503]),
+    headers: IfMatchHeaders,
+    response: replies({ 204: Type.Null() }, [404, 409, 412, 503]),
     async handler(request, reply) {
       const { admin, principal } = request;
       const { name } = request.params;
       const actor = actorOf(request);
       const user = await readUser(admin, name);
+      checkUnchanged(request, name, user);
       if (user === undefined) {
         // Nothing is stored about an SSO user whose permissions come from its groups.
         if (store === undefined || authenticator?.mayExist({ name }) !== true) rejectUnknown(name);
