@@ -1,5 +1,5 @@
 /** Every action of the console does what it said it would, once, now or never. */
-import type { ActionId } from "../../../apps/console/src/rest/action-ids.ts";
+import type { ActionId, SecurityActionId } from "../../../apps/console/src/rest/action-ids.ts";
 import { brokerScenarios } from "../../fixtures/actions/broker-scenarios.ts";
 import { checkAction } from "../../fixtures/actions/check-action.ts";
 import { groupScenarios } from "../../fixtures/actions/group-scenarios.ts";
@@ -9,7 +9,8 @@ import { serviceScenarios } from "../../fixtures/actions/service-scenarios.ts";
 import { topicScenarios } from "../../fixtures/actions/topic-scenarios.ts";
 import { test } from "../../fixtures/browser/browser-cluster.ts";
 
-const scenarios: Record<ActionId, Scenario> = {
+/** `actions-secured.long.spec.ts` has the others. */
+const scenarios: Record<Exclude<ActionId, SecurityActionId>, Scenario> = {
   ...topicScenarios,
   ...groupScenarios,
   ...serviceScenarios,

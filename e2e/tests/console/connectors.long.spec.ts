@@ -54,6 +54,8 @@ test("a connector is created in the form and paused with a preview, and its dead
   await expect(page.getByTestId("dead-letter")).toHaveCount(2, SOON);
   await expect(page.getByTestId("dead-letter").first()).toContainText("lines-0@3");
   await expect(page.getByTestId("connector-failed-record")).toHaveText("lines-0 @ 3", SOON);
+  await page.reload();
+  await expect(page.getByTestId("dead-letter")).toHaveText([/Resend$/, /resent$/]);
 
   await page.getByTestId("connector-pause").click();
   await expect(page.getByTestId("connector-act-states")).toContainText(/Task 0\s*Running\s*Paused/);
@@ -77,6 +79,9 @@ test("a connector is created from pasted JSON, with settings that it does not de
   await expect(page.getByTestId("connector-setting-topics")).toHaveValue("lines", SOON);
   await expect(page.getByTestId("connector-form")).toContainText("extra is an unknown setting");
   await page.getByRole("button", { name: "Remove extra" }).click();
+  await page.getByTestId("connector-setting-topics").fill("lnies");
+  await expect(page.getByTestId("connector-missing-topics")).toContainText("Topic lnies does not exist");
+  await page.getByTestId("connector-setting-topics").fill("lines");
   await page.getByTestId("connector-new-name").fill("value.converter.schemas.enable");
   await page.getByTestId("connector-new-value").fill("false");
   await expect(page.getByTestId("connector-save")).toBeDisabled();

@@ -54,6 +54,17 @@ test("the demo pipeline outlasts its tab without problems, and its removal spare
   await ui.open();
 
   const sql = async (body: string) => expect((await cluster.fetch("/sql", { method: "POST", body })).status).toBe(200);
+  // Resume starts a query that was terminated.
+  const demoQueries = async () => (await cluster.json<{ queries: { id: string }[] }>("/sql/catalog")).queries;
+  await sql(`TERMINATE ${(await demoQueries())[0]!.id};`);
+  await page.evaluate("sessionStorage.clear()");
+  await ui.open();
+  await page.getByTestId("demo-chip").click();
+  await page.getByTestId("demo-start").click();
+  await expect(page).toHaveURL(/\/flow$/, SLOW);
+  expect(await demoQueries()).toMatchObject([{ state: "RUNNING" }]);
+  await ui.open();
+
   await sql("CREATE STREAM mine AS SELECT * FROM demo_large_orders;");
   await page.getByTestId("demo-chip").click();
   await page.getByTestId("demo-remove").click();

@@ -176,7 +176,7 @@ test("a queue is created, changed, paused, purged and deleted; a share consumer 
   await page.getByLabel("Name", { exact: true }).fill("exports");
   await page.getByLabel("Delivery limit").fill("9999");
   await control("create-queue-confirm").click();
-  await expect(control("form-error")).toContainText("delivery.count.limit");
+  await expect(page.getByLabel("Delivery limit")).toHaveAccessibleDescription(/delivery\.count\.limit/);
   await expectAccessible(page, "light", 1280);
   await page.getByLabel("Delivery limit").fill("3");
   await control("create-queue-confirm").click();
@@ -210,7 +210,7 @@ test("a queue is created, changed, paused, purged and deleted; a share consumer 
   await expect(control("queue-member")).toContainText("member-1");
   await expect(control("purge-queue-confirm")).toHaveAccessibleDescription(/has 1 Kafka share consumer/);
   await heartbeat(-1);
-  await expectCounts(page, { waiting: 1 });
+  await expect(control("purge-queue-dialog")).toContainText("currently up to 1");
   await control("purge-queue-confirm").click();
   await expectCounts(page, { waiting: 0 });
   await control("delete-queue").click();

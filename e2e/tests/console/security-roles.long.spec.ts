@@ -250,7 +250,7 @@ test("a user's session stays live after they change their password", async ({ ui
   await page.getByLabel("New password", { exact: true }).fill("a new password");
   await page.getByLabel("Repeat the new password").fill("a new password");
   await page.keyboard.press("Enter");
-  await expect(page.getByTestId("change-password-error")).toContainText("wrong");
+  await expect(page.getByTestId("change-password-current")).toHaveAccessibleDescription(/wrong/);
   await page.getByLabel("Current password").fill(user.password);
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("change-password-dialog")).toBeHidden();

@@ -80,6 +80,10 @@ SELECT * FROM tally WHERE n < 3 EMIT CHANGES;`,
   await expect(cellsOf(page)).toHaveText(["ada", "2", "bob", "1"]);
   await produce(cluster, "votes", '{"name":"ada"}');
   await expect(cellsOf(page)).toHaveText(["bob", "1"]);
+  // A table starts with its rows, also where a stream would start at its end.
+  await page.getByTestId("sql-from").selectOption("latest");
+  await run(page, "SELECT * FROM tally EMIT CHANGES;");
+  await expect(cellsOf(page)).toHaveText(["ada", "3", "bob", "1"]);
   await page.getByTestId("sql-source-TALLY").getByRole("button").click();
   await expect(page.getByTestId("sql-source-TALLY")).toContainText("BIGINT");
   await expect(page.getByTestId("flow-upstream").getByTitle("CTAS_TALLY")).toHaveText("TALLY");

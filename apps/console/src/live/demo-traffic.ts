@@ -3,13 +3,12 @@
  * with two real consumer groups, one of which is too slow.
  */
 import type { GroupLagReply } from "@vitrine/api";
-import { joinGroup, type LiveSocket, ProblemError } from "@vitrine/live-client";
+import { type HttpClient, joinGroup, type LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
 import { toast } from "sonner";
 import { createStore } from "zustand/vanilla";
 import { onGroup, onTopic, type Requirement } from "../access/permission.ts";
 import { explain } from "../rest/problem-error.ts";
-import { liveHttp } from "../rest/http.ts";
 import { openSocket } from "./open-socket.ts";
 
 export const trafficTopic = "demo-orders";
@@ -38,6 +37,8 @@ export interface TrafficState {
 export const trafficStore = createStore<TrafficState>(() => ({ running: false, written: 0 }));
 
 class DemoTraffic {
+  /** The client of the action that started the traffic. */
+  #http: HttpClient | null = null;
   #socket: LiveSocket | null = null;
   #groups: readonly GroupHandle[] = [];
   #timer: ReturnType<typeof setInterval> | null = null;
@@ -45,11 +46,12 @@ class DemoTraffic {
   #isWriting = false;
   #next = 0;
 
-  async start(): Promise<void> {
+  async start(http: HttpClient): Promise<void> {
     if (trafficStore.getState().running) return;
+    this.#http = http;
     trafficStore.setState({ running: true, written: 0 });
     try {
-      await liveHttp.createTopic(trafficTopic, { partitions });
+      await http.createTopic(trafficTopic, { partitions });
     } catch (error) {
       return this.#end(error);
     }
@@ -68,7 +70,7 @@ class DemoTraffic {
     this.#groups = [join(fastGroup, 100 * recordsPerSecond), join(slowGroup, slowPerSecond)];
     socket.start();
     this.#lastMs = performance.now();
-    this.#timer = setInterval(() => void this.#write(), tickMs);
+    this.#timer = setInterval(() => void this.#write(http), tickMs);
   }
 
   stop(): void {
@@ -82,11 +84,11 @@ class DemoTraffic {
     // Gives the members time to leave their groups.
     setTimeout(() => socket?.stop(), 1_000);
     trafficStore.setState({ running: false });
-    if (hasJoined) for (const group of trafficGroups) void deleteDemoGroup(group);
+    if (hasJoined) for (const group of trafficGroups) void deleteDemoGroup(this.#http!, group);
   }
 
   /** The batch size follows the elapsed time, because timers are throttled in a hidden tab. */
-  async #write(): Promise<void> {
+  async #write(http: HttpClient): Promise<void> {
     if (this.#isWriting) return;
     const now = performance.now();
     const due = Math.min(batchMax, Math.floor(((now - this.#lastMs) * recordsPerSecond) / 1_000));
@@ -94,7 +96,7 @@ class DemoTraffic {
     this.#lastMs = now;
     this.#isWriting = true;
     try {
-      await liveHttp.produce(trafficTopic, JSON.stringify(Array.from({ length: due }, () => orderOf(this.#next++))));
+      await http.produce(trafficTopic, JSON.stringify(Array.from({ length: due }, () => orderOf(this.#next++))));
       trafficStore.setState(({ written }) => ({ written: written + due }));
     } catch (error) {
       // Traffic continues through broker failures, but stops if the topic is deleted.
@@ -111,15 +113,15 @@ class DemoTraffic {
 }
 
 /** Deletes a demo group, which would otherwise be reported as stopped, unless it has offsets in other topics. */
-async function deleteDemoGroup(group: string): Promise<void> {
+async function deleteDemoGroup(http: HttpClient, group: string): Promise<void> {
   for (let attempt = 0; attempt < deleteAttempts; attempt++) {
     await new Promise((resume) => setTimeout(resume, deleteBackoffMs));
     if (trafficStore.getState().running) return;
     try {
       const lag = JSON.parse(
-        await liveHttp.text("GET", `/groups/${group}/lag`, { accept: "application/json" }),
+        await http.text("GET", `/groups/${group}/lag`, { accept: "application/json" }),
       ) as GroupLagReply;
-      if (lag.partitions.every(({ topic }) => topic === trafficTopic)) await liveHttp.deleteGroup(group);
+      if (lag.partitions.every(({ topic }) => topic === trafficTopic)) await http.deleteGroup(group);
       return;
     } catch (error) {
       if (error instanceof ProblemError && error.problem.status === 404) return;

@@ -2,7 +2,7 @@
  * Every action of the console that changes something. `useAction` takes only these ids, and `e2e/fixtures/actions/`
  * does not compile without a scenario for each.
  */
-export type ActionId = ClusterActionId | ServiceActionId | PracticeActionId;
+export type ActionId = ClusterActionId | ServiceActionId | SecurityActionId | PracticeActionId;
 
 /** Topics, groups, brokers and the cluster. */
 export type ClusterActionId =
@@ -32,8 +32,45 @@ export type ClusterActionId =
   | "fault.outage"
   | "fault.remove";
 
-/** Connect, queues, schemas, SQL, security and the demo. */
-export type ServiceActionId = never;
+/** Connect, queues, schemas, SQL and the demo. */
+export type ServiceActionId =
+  | "connector.create"
+  | "connector.edit"
+  | "connector.control"
+  | "connector.delete"
+  | "connector.resend"
+  | "queue.create"
+  | "queue.configure"
+  | "queue.pause"
+  | "queue.purge"
+  | "queue.delete"
+  | "queue.redrive"
+  | "job.add"
+  | "job.retry"
+  | "job.discard"
+  | "job.run"
+  | "schema.create"
+  | "schema.register"
+  | "schema.compatibility"
+  | "schema.delete"
+  | "sql.run"
+  | "query.pause"
+  | "query.terminate"
+  | "demo.start"
+  | "demo.remove"
+  | "demo.traffic";
+
+/** Users, ACLs and tokens, which only a secured cluster has. */
+export type SecurityActionId =
+  | "user.create"
+  | "user.change"
+  | "user.delete"
+  | "user.transfer"
+  | "acl.add"
+  | "acl.delete"
+  | "token.create"
+  | "token.revoke"
+  | "password.change";
 
 /** The lab, and the controls of the partition view. */
 export type PracticeActionId = "lab.run" | "lab.stop" | "practice.write" | "practice.flow" | "practice.compact";

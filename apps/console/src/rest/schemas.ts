@@ -63,10 +63,6 @@ export function registerPath(subject: string): string {
   return `${registry}/subjects/${encodeURIComponent(subject)}/versions`;
 }
 
-export function registerSchema(subject: string, body: SchemaBody): Promise<{ readonly id: number }> {
-  return http.json("POST", registerPath(subject), { json: body });
-}
-
 export interface DecodedPart {
   /** Null if the part has no schema or could not be decoded. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;

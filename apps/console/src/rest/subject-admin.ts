@@ -1,7 +1,8 @@
 /** Changes to the Schema Registry's subjects other than registering: deletion and compatibility levels. */
-import { ProblemError } from "@vitrine/live-client";
+import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import type { CurlRequest } from "./curl.ts";
 import { http } from "./http.ts";
+import { readTagged, type Unchanged } from "./read-tagged.ts";
 
 const registry = "/services/schema_registry";
 
@@ -24,6 +25,18 @@ export async function readOwnConfig(subject: string | null, signal: AbortSignal)
   }
 }
 
+/** The condition that a subject's versions and settings stay as they are now, or the defaults if `subject` is null. */
+export async function readUnchanged(subject: string | null, signal: AbortSignal): Promise<Unchanged> {
+  return (await readTagged(`${configPath(subject)}?defaultToGlobal=true`, signal)).unchanged;
+}
+
+/** The numbers of a subject's versions. A permanent deletion of the subject includes the soft-deleted ones. */
+export async function readVersionNumbers(subject: string, signal: AbortSignal) {
+  const path = `${registry}/subjects/${encodeURIComponent(subject)}/versions?deleted=true&deletedAsNegative=true`;
+  const { data, unchanged } = await readTagged<number[]>(path, signal);
+  return { live: data.filter((one) => one > 0), deleted: data.filter((one) => one < 0).map(Math.abs), unchanged };
+}
+
 /** A null `level` removes the subject's own configuration. */
 export function compatibilityRequest(subject: string | null, level: string | null): CurlRequest {
   const path = configPath(subject);
@@ -36,6 +49,12 @@ export function deletionRequests(subject: string, version: number | null, isPerm
   return [path, ...(isPermanent ? [`${path}?permanent=true`] : [])].map((one) => ({ method: "DELETE", path: one }));
 }
 
-export async function sendInOrder(requests: readonly CurlRequest[]): Promise<void> {
-  for (const { method, path, json } of requests) await http.json(method, path, json === undefined ? {} : { json });
+/** The condition applies to the first request, which changes the ETag. */
+export async function sendInOrder(
+  client: HttpClient,
+  requests: readonly CurlRequest[],
+  unchanged: Unchanged,
+): Promise<void> {
+  for (const [at, { method, path, json }] of requests.entries())
+    await client.json(method, path, { json, ...(at === 0 && unchanged) });
 }

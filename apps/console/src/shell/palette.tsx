@@ -12,6 +12,7 @@ import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isCurrentCluster, sameSectionUrl, useClusters } from "../clusters/use-clusters.ts";
 import type { ProcessRequest } from "../features/brokers/process-dialog.tsx";
 import { actionButtons, actionsShown, actionDisabledReason } from "../features/brokers/process-actions.ts";
+import { useStartTraffic } from "../features/demo/use-start-traffic.ts";
 import { useQueueCommands } from "../features/queues/use-queue-commands.ts";
 import { topicQuerySearch } from "../features/sql/topic-query.ts";
 import { isHidden } from "../features/topics/hidden-topics.ts";
@@ -173,6 +174,7 @@ function useProcessCommands(onAction: (request: ProcessRequest) => void): Comman
 }
 
 function useNavigationCommands(): Command[] {
+  const startTraffic = useStartTraffic();
   const id = useClusterId();
   const navigate = useNavigate();
   const topics = useRowKeys("topics");
@@ -233,7 +235,7 @@ function useNavigationCommands(): Command[] {
         keywords: "generate traffic, load, sample data",
         requires: trafficStore.getState().running ? undefined : trafficRequirement,
         group: "command",
-        run: () => (trafficStore.getState().running ? demoTraffic.stop() : void demoTraffic.start()),
+        run: () => (trafficStore.getState().running ? demoTraffic.stop() : startTraffic()),
       },
       { id: "pause", label: "Pause or resume live updates", group: "Space", run: () => connection.togglePause() },
     );
@@ -314,7 +316,7 @@ function useNavigationCommands(): Command[] {
         run: () => void navigate({ to: "/c/$id/groups/$group", params: { id, group } }),
       });
     return isReadOnly ? commands.filter((command) => !writeCommand.test(command.id)) : commands;
-  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers, isReadOnly, createTopic]);
+  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers, isReadOnly, createTopic, startTraffic]);
 }
 
 /** The IDs of the commands that change the cluster. */

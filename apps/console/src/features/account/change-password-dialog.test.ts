@@ -17,7 +17,7 @@ test("a password has at least 8 characters, and a generated one has 24 out of 32
 });
 
 test("a change sends the current and the new password, once the new one is repeated", async () => {
-  const http = { "PUT /session/password": failure(400, "the current password is wrong") };
+  const http = { "PUT /session/password": failure(403, "the current password is wrong", "wrong-password") };
   const page = await show(h(ChangePasswordDialog, { name: "alice", onClose() {} }), { http });
   const reasons = [];
   for (const [field, text] of Object.entries({ current: "old", password: "new password", repeated: "new password" })) {
@@ -31,7 +31,8 @@ test("a change sends the current and the new password, once the new one is repea
   ]);
   await page.click("change-password-confirm");
   expect(page.writes).toEqual([["PUT /session/password", { current_password: "old", password: "new password" }]]);
-  expect(page.text("change-password-error")).toBe("the current password is wrong.");
+  expect(page.find("change-password-current").props["aria-invalid"]).toBe(true);
+  expect(page.text()).toContain("The current password is wrong.");
 });
 
 test("only a guest is offered the token sign-in, which sends the token in a header", async () => {

@@ -1,20 +1,18 @@
 import { useState } from "react";
 import { changeSession, refreshSession } from "../../access/session.ts";
 import { connection } from "../../live/connection.ts";
-import { liveHttp } from "../../rest/http.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
-import { Notice } from "../../ui/notice.tsx";
 import { PASSWORD_RULE, passwordError } from "./password.ts";
 
 /** Changes the signed-in user's own password. */
 export function ChangePasswordDialog({ name, onClose }: { name: string; onClose: () => void }) {
   const [form, setForm] = useState({ current: "", password: "", repeated: "" });
   const json = { current_password: form.current, password: form.password };
-  const change = useDialogMutation({
-    request: () => changeSession(() => liveHttp.text("PUT", "/session/password", { json })),
+  const change = useAction({
+    id: "password.change",
+    request: (http) => changeSession(() => http.text("PUT", "/session/password", { json })),
     done: () => "Password changed",
     onDone: () => {
       onClose();
@@ -22,6 +20,8 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
       // The live connection belonged to the session that the change has replaced.
       connection.reconnect();
     },
+    fields: { "/current_password": form.current, "/password": form.password },
+    fieldOf: ({ type }) => (type.endsWith("/wrong-password") ? "/current_password" : null),
     showsErrorInline: true,
   });
   const input = (field: keyof typeof form) => ({
@@ -32,7 +32,7 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
   });
   const reason =
     (form.current === "" ? "Enter your current password." : passwordError(form.password)) ??
-    (form.repeated !== form.password ? "The new passwords differ." : change.isPending ? "Saving." : null);
+    (form.repeated !== form.password ? "The new passwords differ." : null);
   return (
     <FormDialog
       onClose={onClose}
@@ -40,18 +40,26 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
       description="Your other sessions end, and Kafka clients that use this account need the new password."
       testId="change-password-dialog"
       submit={{ children: "Change password", disabledReason: reason, "data-testid": "change-password-confirm" }}
-      onSubmit={() => change.mutate()}
+      action={change}
+      onSubmit={() => change.run()}
     >
       {/* Tells password managers which entry to update. */}
       <input hidden readOnly name="username" autoComplete="username" value={name} />
-      <InputField label="Current password" autoComplete="current-password" autoFocus {...input("current")} />
-      <InputField label="New password" help={PASSWORD_RULE} autoComplete="new-password" {...input("password")} />
+      <InputField
+        label="Current password"
+        autoComplete="current-password"
+        autoFocus
+        error={change.fieldError("/current_password")}
+        {...input("current")}
+      />
+      <InputField
+        label="New password"
+        help={PASSWORD_RULE}
+        error={change.fieldError("/password")}
+        autoComplete="new-password"
+        {...input("password")}
+      />
       <InputField label="Repeat the new password" autoComplete="new-password" {...input("repeated")} />
-      {change.isError && (
-        <Notice tone="bad" testId="change-password-error">
-          {explain(change.error).text}
-        </Notice>
-      )}
     </FormDialog>
   );
 }

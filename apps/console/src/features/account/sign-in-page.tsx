@@ -1,4 +1,3 @@
-import { useMutation } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
 import { Tooltip } from "radix-ui";
 import { type FormEvent, useEffect } from "react";
@@ -10,6 +9,7 @@ import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { root } from "../../url/root.ts";
+import { useSignIn } from "./use-sign-in.ts";
 
 /** Notices by the URL fragment that the console or the gateway redirected to. */
 const notices: ReadonlyMap<string, string> = new Map([
@@ -62,13 +62,12 @@ export default function SignInPage({ methods }: { methods: readonly ("password" 
 
 /** The inputs are uncontrolled, because some password managers fill them without an input event. */
 function PasswordForm() {
-  // By default, an offline browser would hold the request back without an error.
-  const request = useMutation({ mutationFn: signIn, networkMode: "always" });
+  const request = useSignIn(signIn);
   const submit = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();
     const { elements } = event.currentTarget;
     const value = (name: string) => (elements.namedItem(name) as HTMLInputElement).value;
-    if (!request.isPending) request.mutate({ username: value("username").trim(), password: value("password") });
+    request.submit({ username: value("username").trim(), password: value("password") });
   };
   return (
     <form method="post" onSubmit={submit} className="flex flex-col gap-4">
@@ -90,7 +89,7 @@ function PasswordForm() {
         required
         data-testid="sign-in-password"
       />
-      {request.isError && (
+      {request.error !== null && (
         <Notice tone="bad" testId="sign-in-error">
           {signInError(request.error)}
         </Notice>

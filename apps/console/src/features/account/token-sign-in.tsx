@@ -1,5 +1,4 @@
 /** Signing in to a cluster without security, where only process control, fault rules and the lab require it. */
-import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { signInWithToken } from "../../access/session.ts";
 import { useIsGuest } from "../../access/use-access.ts";
@@ -8,6 +7,7 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
+import { useSignIn } from "./use-sign-in.ts";
 
 /** The gateway redirects a ticket that it rejects to this fragment. Read before the router replaces the URL. */
 const wasRejected = globalThis.location?.hash === "#link-rejected";
@@ -28,7 +28,7 @@ export function GuestSignIn() {
 
 export function TokenDialog({ title, onClose, onDone }: { title: string; onClose: () => void; onDone?: () => void }) {
   const [token, setToken] = useState("");
-  const signIn = useMutation({ mutationFn: () => signInWithToken(token.trim()).then(onDone), gcTime: 0 });
+  const signIn = useSignIn((typed: string) => signInWithToken(typed.trim()).then(onDone));
   return (
     <FormDialog
       title={title}
@@ -36,7 +36,7 @@ export function TokenDialog({ title, onClose, onDone }: { title: string; onClose
       onClose={onClose}
       testId="token-sign-in"
       submit={{ children: "Sign in" }}
-      onSubmit={signIn.mutate}
+      onSubmit={() => signIn.submit(token)}
     >
       <CommandLine label="Run this in the directory where you started the cluster" command="npx vitrine open" />
       <InputField

@@ -1,29 +1,26 @@
 import { ArrowRight } from "lucide-react";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { toast } from "sonner";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
-import { requestConnect, connectCommand, pathOf } from "./connect-http.ts";
+import { awaitOutcome } from "./action-outcome.ts";
+import { CONNECT, connectCommand, pathOf, readConnector, readStatus } from "./connect-http.ts";
 import { type ConnectorAction, type ConnectorRow, stateAfter } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
 import { connectorsKey } from "./use-connectors.ts";
 
-const actionLabels: Readonly<
-  Record<ConnectorAction, { readonly title: string; readonly done: string; readonly description: string }>
-> = {
+const actionLabels: Readonly<Record<ConnectorAction, { readonly title: string; readonly description: string }>> = {
   pause: {
     title: "Pause",
-    done: "is paused",
     description: "The tasks stop processing until they are resumed. They keep their connections and files open.",
   },
-  resume: { title: "Resume", done: "has resumed", description: "The tasks resume from their current positions." },
+  resume: { title: "Resume", description: "The tasks resume from their current positions." },
   stop: {
     title: "Stop",
-    done: "is stopped",
     description: "Shuts down the tasks. The offsets of a stopped connector can be changed.",
   },
   restart: {
     title: "Restart",
-    done: "is restarting",
     description: "Restarts the connector and its tasks from their last committed offsets.",
   },
 };
@@ -38,33 +35,43 @@ export function ActionDialog({
   row: ConnectorRow;
   onClose: () => void;
 }) {
-  const { title, done, description } = actionLabels[action];
-  const { connector, tasks } = row.connector.status;
+  const { name } = row;
+  const { title, description } = actionLabels[action];
+  const [method, path] =
+    action === "restart" ? ["POST", `${pathOf(name)}/restart?includeTasks=true`] : ["PUT", `${pathOf(name)}/${action}`];
+  const control = useAction({
+    id: "connector.control",
+    preview: {
+      key: [name],
+      read: async (signal) => ({ ...(await readConnector(name, signal)), status: await readStatus(name) }),
+    },
+    refresh: connectorsKey,
+    request: (http, { unchanged }) =>
+      http.text(method, CONNECT + path, unchanged).then(() => awaitOutcome(name, action)),
+    done: ({ isReached, message }) => (isReached ? message : null),
+    onDone({ isReached, message }) {
+      if (!isReached) toast.warning(message);
+      onClose();
+    },
+  });
+  const { connector, tasks } = control.preview?.status ?? row.connector.status;
   const units = [
     { label: "Connector", state: connector.state },
     ...tasks.map(({ id, state }) => ({ label: `Task ${id}`, state })),
   ];
-  const [method, path] =
-    action === "restart"
-      ? ["POST", `${pathOf(row.name)}/restart?includeTasks=true`]
-      : ["PUT", `${pathOf(row.name)}/${action}`];
-  const mutation = useDialogMutation({
-    refresh: connectorsKey,
-    request: () => requestConnect(method!, path!),
-    done: () => `${row.name} ${done}`,
-    onDone: onClose,
-  });
+  const changesNothing = units.every(({ state }) => stateAfter(action, state) === null);
   return (
     <Dialog
       onClose={onClose}
       title={`${title} ${row.name}?`}
       description={description}
       testId="connector-act"
+      action={control}
       footer={
         <CancelOrConfirm
           onCancel={onClose}
-          disabledReason={mutation.isPending ? "The request is in progress." : null}
-          onClick={() => mutation.mutate()}
+          disabledReason={control.blockedReason ?? (changesNothing ? "It would change nothing." : null)}
+          onClick={() => control.run()}
           data-testid="connector-act-confirm"
         >
           {title}
@@ -88,7 +95,7 @@ export function ActionDialog({
           );
         })}
       </ul>
-      <CommandLine command={connectCommand(method!, path!)} />
+      <CommandLine command={connectCommand(method, path)} />
     </Dialog>
   );
 }

@@ -1,6 +1,7 @@
 import type { RecordLocation } from "@vitrine/api";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
+import { readTagged } from "../../rest/read-tagged.ts";
 
 /** The state of a connector or task in Kafka Connect's REST API. */
 export type UnitState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED" | "UNASSIGNED" | "RESTARTING";
@@ -57,16 +58,27 @@ export interface ValidatedSetting {
   };
 }
 
-const path = "/services/connect";
+export const CONNECT = "/services/connect";
 
 /** The curl command for a Kafka Connect request. */
 export function connectCommand(method: string, at: string, json?: unknown): string {
-  return curl({ method, path: `${path}${at}`, json });
+  return curl({ method, path: `${CONNECT}${at}`, json });
 }
 
 /** The first request starts Kafka Connect and can take several seconds. */
-export function requestConnect<Reply>(method: string, at: string, body?: unknown): Promise<Reply> {
-  return http.json(method, `${path}${at}`, body === undefined ? {} : { json: body });
+export function readConnect<Reply>(at: string): Promise<Reply> {
+  return http.json("GET", `${CONNECT}${at}`);
+}
+
+/** A connector's configuration and type, for the preview of a change. */
+export async function readConnector(name: string, signal: AbortSignal) {
+  type Info = ExpandedConnector["info"] & Pick<ExpandedConnector["status"], "type">;
+  const { data, unchanged } = await readTagged<Info>(`${CONNECT}${pathOf(name)}`, signal);
+  return { config: data.config, type: data.type, unchanged };
+}
+
+export function readStatus(name: string): Promise<ExpandedConnector["status"]> {
+  return readConnect(`${pathOf(name)}/status`);
 }
 
 export function pathOf(name: string): string {

@@ -2,20 +2,17 @@ import { upperFirst } from "@vitrine/core";
 import { type LucideIcon, Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { GroupLink } from "../../shell/links.tsx";
 import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Tag } from "../../ui/status.tsx";
-import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
 import { ActionDialog } from "./action-dialog.tsx";
-import { requestConnect, connectCommand, pathOf } from "./connect-http.ts";
 import { type ConnectorAction, type ConnectorRow, firstLine, isSecret } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
 import { DeadLetters } from "./dead-letters.tsx";
-import { connectorsKey } from "./use-connectors.ts";
+import { DeleteConnectorDialog } from "./delete-dialog.tsx";
 
 /** Details of a connector: actions, tasks, dead letter queue and configuration. */
 export function ConnectorDrawer({
@@ -55,7 +52,9 @@ export function ConnectorDrawer({
         <div className="flex flex-wrap items-center gap-2">
           <ConnectorState state={row.state} soft testId="connector-state" />
           <span className="grow" />
-          {idle ? button("resume", Play) : button("pause", Pause)}
+          {idle
+            ? button("resume", Play)
+            : button("pause", Pause, connectorState === "FAILED" ? "The connector has failed. Restart it." : null)}
           {button("restart", RotateCw)}
           {button("stop", Square, connectorState === "STOPPED" ? "The connector is already stopped." : null)}
           <Button mutates icon={<Pencil aria-hidden size={14} />} onClick={onEdit} data-testid="connector-edit">
@@ -75,7 +74,7 @@ export function ConnectorDrawer({
         <Settings config={config} />
       </div>
       {action !== null && <ActionDialog action={action} row={row} onClose={() => setAction(null)} />}
-      {removing && <RemoveDialog name={row.name} onClose={() => setRemoving(false)} onDone={onClose} />}
+      {removing && <DeleteConnectorDialog name={row.name} onClose={() => setRemoving(false)} onDone={onClose} />}
     </Drawer>
   );
 }
@@ -158,27 +157,5 @@ function Settings({ config }: { config: Readonly<Record<string, string>> }) {
           ))}
       </dl>
     </section>
-  );
-}
-
-function RemoveDialog({ name, onClose, onDone }: { name: string; onClose: () => void; onDone: () => void }) {
-  const remove = useDialogMutation({
-    refresh: connectorsKey,
-    request: () => requestConnect("DELETE", pathOf(name)),
-    done: () => `Deleted ${name}`,
-    onDone,
-  });
-  return (
-    <TypedConfirmDialog
-      name={name}
-      noun="connector"
-      title={`Delete ${name}?`}
-      description="Shuts down the tasks. Written data is not deleted. A new connector with the same name resumes from the stored offsets."
-      confirm="Delete connector"
-      mutation={{ isPending: remove.isPending, mutate: () => remove.mutate() }}
-      command={connectCommand("DELETE", pathOf(name))}
-      testId="delete-connector"
-      onClose={onClose}
-    />
   );
 }

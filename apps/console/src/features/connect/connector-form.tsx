@@ -1,19 +1,36 @@
 import { useQuery } from "@tanstack/react-query";
 import { useDeferredValue, useMemo, useState } from "react";
+import { useRowKeys } from "../../live/selectors.ts";
+import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
+import { ChangedMeanwhile, changedSettings } from "../../ui/changed-meanwhile.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Options } from "../../ui/options.tsx";
-import { requestConnect, connectCommand, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
+import { useName } from "../../ui/use-name.ts";
+import { pathNameError } from "../../url/path-name.ts";
+import {
+  CONNECT,
+  connectCommand,
+  type ConnectorPlugin,
+  pathOf,
+  readConnect,
+  readConnector,
+  type ValidatedSetting,
+} from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
 import { OtherSettings, type Setting } from "./other-settings.tsx";
 import { PasteConfig } from "./paste-config.tsx";
 import { connectorsKey } from "./use-connectors.ts";
 
 type Values = ReadonlyMap<string, string>;
+type Config = Readonly<Record<string, string>>;
+
+const NAME_LENGTH_MAX = 200;
 
 interface Validation {
   readonly error_count: number;
@@ -30,14 +47,16 @@ export function ConnectorForm({
   onClose: () => void;
   onDone: (name: string) => void;
 }) {
-  const [name, setName] = useState(before?.name ?? "");
+  const [typedName, nameInput] = useName(before?.name);
+  const name = before?.name ?? typedName;
+  const [stored, setStored] = useState(before?.config ?? {});
   const [values, setValues] = useState<Values>(new Map(Object.entries(before?.config ?? {})));
   const [showsAll, setShowsAll] = useState(false);
   const [pasted, setPasted] = useState<string | null>(null);
   const [added, setAdded] = useState<Setting>(["", ""]);
   const plugins = useQuery({
     queryKey: ["connect", "plugins"],
-    queryFn: () => requestConnect<readonly ConnectorPlugin[]>("GET", "/connector-plugins"),
+    queryFn: () => readConnect<readonly ConnectorPlugin[]>("/connector-plugins"),
     retry: false,
   });
   const className = values.get("connector.class") ?? "";
@@ -67,25 +86,40 @@ export function ConnectorForm({
     before === null
       ? ["POST", "/connectors", { name: connector, config }]
       : ["PUT", `${pathOf(connector)}/config`, config];
-  const save = useDialogMutation({
+  const save = useAction({
+    id: before === null ? "connector.create" : "connector.edit",
+    ...(before && { preview: { key: [name], read: (signal: AbortSignal) => readConnector(name, signal) } }),
     refresh: connectorsKey,
-    request: () => requestConnect(...requestOf(name, given)),
+    request(client, confirmed) {
+      const [method, path, json] = requestOf(name, given);
+      return client.text(method, CONNECT + path, { json, ...(before && confirmed.unchanged) });
+    },
     done: () => (before === null ? `Created ${name}` : `Updated ${name}`),
     onDone: () => onDone(name),
+    fields: { "/name": name },
+    fieldOf: ({ status, detail }) => (status === 409 && detail.endsWith("already exists") ? "/name" : null),
+    showsErrorInline: true,
   });
+  if (save.preview && changedSettings(stored, save.preview.config).length > 0) {
+    setValues(rebased(values, stored, save.preview.config));
+    setStored(save.preview.config);
+  }
+  const nameError = before === null ? pathNameError(name, NAME_LENGTH_MAX) : null;
+  // The list has each class under one name, but a configuration may use an alias.
+  const isSink = validated.some(({ definition }) => definition.name === "topics.regex");
   const errorCount = validation.data?.error_count ?? 0;
   const blockers = [
     [Boolean(pasted), "Apply or discard the pasted JSON."],
     [name === "", "Enter a name."],
+    [nameError !== null, "Fix the name first."],
     [className === "", "Select a connector class."],
     [added[0] !== "", `Add the setting ${added[0]}, or clear its name.`],
     [errorCount > 0, "Fix the invalid settings first."],
-    [save.isPending, "The request is in progress."],
   ] as const;
   const reason = blockers.find(([applies]) => applies)?.[1] ?? null;
   const set = (setting: string, value: string) => setValues(changed(values, setting, value || null));
   const applyPasted = (config: Values) => {
-    if (before === null) setName(config.get("name") ?? name);
+    if (before === null) nameInput.onValue(config.get("name") ?? name);
     setValues(config.has("connector.class") ? config : changed(config, "connector.class", className || null));
     setPasted(null);
   };
@@ -100,16 +134,23 @@ export function ConnectorForm({
         disabledReason: reason,
         "data-testid": "connector-save",
       }}
-      onSubmit={() => save.mutate()}
+      action={save}
+      onSubmit={() => save.run()}
     >
+      {before !== null && (
+        <ChangedMeanwhile
+          settings={stored}
+          hides={(setting) => secretsOf(validated).has(setting) || isSecret(setting)}
+        />
+      )}
       <PasteConfig text={pasted} onText={setPasted} onApply={applyPasted} />
       <div className="grid gap-4 sm:grid-cols-2">
         <InputField
           label="Name"
           autoFocus={before === null}
           readOnly={before !== null}
-          value={name}
-          onValue={setName}
+          error={nameError ?? save.fieldError("/name")}
+          {...nameInput}
           data-testid="connector-name"
         />
         <SelectField
@@ -142,6 +183,7 @@ export function ConnectorForm({
           />
         ))}
       </div>
+      {isSink && <MissingTopics list={values.get("topics") ?? ""} />}
       {settings.length > 0 && (
         <Button
           size="small"
@@ -169,11 +211,27 @@ export function ConnectorForm({
   );
 }
 
+/** A sink waits for a missing topic without an error, so a misspelt name would go unnoticed. */
+function MissingTopics({ list }: { list: string }) {
+  const existing = useRowKeys("topics");
+  const missing = list
+    .split(",")
+    .map((topic) => topic.trim())
+    .filter((topic) => topic !== "" && !existing.includes(topic));
+  if (missing.length === 0) return null;
+  return (
+    <Notice tone="warn" testId="connector-missing-topics">
+      {missing.length === 1 ? `Topic ${missing[0]} does` : `Topics ${missing.join(", ")} do`} not exist. Check the
+      spelling: the sink reads a topic only once it has been created.
+    </Notice>
+  );
+}
+
 function useValidation(className: string, configJson: string) {
-  const path = `/connector-plugins/${encodeURIComponent(className)}/config/validate`;
+  const path = `${CONNECT}/connector-plugins/${encodeURIComponent(className)}/config/validate` as const;
   return useQuery({
     queryKey: ["connect", "validate", className, configJson],
-    queryFn: () => requestConnect<Validation>("PUT", path, JSON.parse(configJson)),
+    queryFn: () => http.json<Validation>("PUT", path, { json: JSON.parse(configJson) }),
     enabled: className !== "",
     placeholderData: (previous) => previous,
     retry: false,
@@ -221,12 +279,24 @@ function changed(values: Values, name: string, value: string | null): Values {
   return next;
 }
 
+/** Takes over what someone else has changed, except in the fields that this user has edited too. */
+function rebased(values: Values, before: Config, after: Config): Values {
+  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return changedSettings(before, after)
+    .filter((name) => values.get(name) === old.get(name))
+    .reduce((next, name) => changed(next, name, now.get(name) ?? null), values);
+}
+
+function secretsOf(settings: readonly ValidatedSetting[]): ReadonlySet<string> {
+  return new Set(settings.flatMap(({ definition: { name, type } }) => (type === "PASSWORD" ? [name] : [])));
+}
+
 /** Masks secrets for the curl command. */
 function maskSecrets(
   config: Readonly<Record<string, string>>,
   settings: readonly ValidatedSetting[],
 ): Readonly<Record<string, string>> {
-  const secret = new Set(settings.flatMap(({ definition: { name, type } }) => (type === "PASSWORD" ? [name] : [])));
+  const secret = secretsOf(settings);
   return Object.fromEntries(
     Object.entries(config).map(([name, value]) => [name, secret.has(name) || isSecret(name) ? "PASSWORD" : value]),
   );

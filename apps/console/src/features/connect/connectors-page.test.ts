@@ -2,7 +2,7 @@ import type { ConnectorSummary } from "@vitrine/api";
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
 import { alice } from "../../../test/fixtures.ts";
-import { show } from "../../../test/page.ts";
+import { failure, show } from "../../../test/page.ts";
 import type { ExpandedConnector, UnitState, ValidatedSetting } from "./connect-http.ts";
 import { ConnectorsPage } from "./connectors-page.tsx";
 
@@ -24,12 +24,14 @@ const connector = (states: UnitState[], written: number, config = {}): ExpandedC
     .toReversed(),
 });
 const config = { name: "files", "db.password": "s3cret", "errors.deadletterqueue.topic.name": "dlq" };
-const connectors = (written: number) => ({
-  [`GET ${CONNECT}/connectors`]: {
-    files: connector(["RUNNING", "FAILED"], written, config),
-    audit: connector(["PAUSED"], 50),
-  },
-});
+const connectors = (written: number) => {
+  const all = { files: connector(["RUNNING", "FAILED"], written, config), audit: connector(["PAUSED"], 50) };
+  const own = Object.entries(all).flatMap(([name, { info, status }]) => [
+    [`GET ${CONNECT}/connectors/${name}`, { ...info, type: status.type }],
+    [`GET ${CONNECT}/connectors/${name}/status`, status],
+  ]);
+  return { [`GET ${CONNECT}/connectors`]: all, ...Object.fromEntries(own) };
+};
 
 test("a row sums its tasks, and has the rate since the previous poll", async () => {
   const page = await show(h(ConnectorsPage), { http: connectors(70) });
@@ -57,7 +59,9 @@ test("the drawer has each task's own progress, hides secrets, and sends each act
   const http = {
     ...connectors(70),
     "GET /topics/dlq/records": () => new Response(letters.join("\n")),
+    "POST /topics/dlq/resend": { resent: 2, skipped: [] },
     [`PUT ${CONNECT}/connectors/files/pause`]: {},
+    [`DELETE ${CONNECT}/connectors/files`]: failure(409, "it could not clean up"),
     [`POST ${CONNECT}/connectors/files/restart`]: {},
   };
   const page = await show(h(ConnectorsPage), { url: "/?connector=files", http });
@@ -81,14 +85,19 @@ test("the drawer has each task's own progress, hides secrets, and sends each act
     "Task 0 Running Paused",
     "Task 1 Failed unchanged",
   ]);
+  const { status } = connector(["PAUSED", "FAILED"], 70);
+  page.respond({ [`GET ${CONNECT}/connectors/files/status`]: { ...status, connector: status.tasks[0] } });
   for (const step of ["connector-act-confirm", "connector-restart", "connector-act-confirm", "connector-delete"])
     await page.click(step);
+  expect(page.toasts).toEqual(["Task 1 of files has failed: disk full", "Requested a restart of files"]);
+  expect(page.has("delete-connector-force")).toBe(false);
   await page.fill("delete-connector-typed", "files");
-  await page.click("delete-connector-confirm");
-  expect(page.writes.flat()).toEqual([
+  for (const step of ["confirm", "force", "confirm"]) await page.click(`delete-connector-${step}`);
+  expect(page.writes.flat().filter((request) => !String(request).includes("dry_run"))).toEqual([
     `PUT ${CONNECT}/connectors/files/pause`,
     `POST ${CONNECT}/connectors/files/restart?includeTasks=true`,
     `DELETE ${CONNECT}/connectors/files`,
+    `DELETE ${CONNECT}/connectors/files?force=true`,
   ]);
 });
 

@@ -1,3 +1,4 @@
+import type { ResendReply } from "@vitrine/api";
 import { http } from "../../rest/http.ts";
 import type { Header } from "../topic/record/stored-headers.ts";
 
@@ -16,15 +17,30 @@ export interface DeadLetter {
 const shownMax = 50;
 const errorHeaderPrefix = "__connect.errors.";
 
-/** Reads the latest dead letters, newest first. */
-export async function readDeadLetters(topic: string, signal: AbortSignal): Promise<readonly DeadLetter[]> {
+export function positionOf({ partition, offset }: Pick<DeadLetter, "partition" | "offset">): string {
+  return `${partition}:${offset}`;
+}
+
+export function resendPath(topic: string): string {
+  return `/topics/${encodeURIComponent(topic)}/resend`;
+}
+
+/** Reads the latest dead letters, newest first, and the positions of those that anyone has resent. */
+export async function readDeadLetters(topic: string, signal: AbortSignal) {
   const text = await http.text("GET", `/topics/${encodeURIComponent(topic)}/records`, {
     query: { offset: `-${shownMax}`, limit: shownMax, value_format: "base64" },
     accept: "application/x-ndjson",
     signal,
   });
   const lines = text.split("\n").filter((line) => line.trim() !== "");
-  return lines.map((line) => deadLetter(topic, line)).toReversed();
+  const letters = lines.map((line) => deadLetter(topic, line)).toReversed();
+  if (letters.length === 0) return { letters, resent: [] };
+  const positions = letters.map(positionOf).join();
+  const { skipped } = await http.json<ResendReply>("POST", resendPath(topic), {
+    query: { dry_run: 1, positions },
+    signal,
+  });
+  return { letters, resent: skipped.map(positionOf) };
 }
 
 export function deadLetter(topic: string, line: string): DeadLetter {

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useRef } from "react";
-import { requestConnect, type ExpandedConnector } from "./connect-http.ts";
+import { readConnect, type ExpandedConnector } from "./connect-http.ts";
 import { type ConnectorRow, connectorRow, type Sample } from "./connector-row.ts";
 
 export const connectorsKey = ["connect", "connectors"] as const;
@@ -13,8 +13,7 @@ export function useConnectors() {
   return useQuery({
     queryKey: connectorsKey,
     queryFn: async () => {
-      const all = await requestConnect<Record<string, ExpandedConnector>>(
-        "GET",
+      const all = await readConnect<Record<string, ExpandedConnector>>(
         "/connectors?expand=info&expand=status&expand=progress",
       );
       const atMs = performance.now();

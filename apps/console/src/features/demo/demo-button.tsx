@@ -2,10 +2,11 @@ import { Play, Waves, Workflow } from "lucide-react";
 import { useState } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
-import { demoTraffic, trafficGroups, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
+import { trafficGroups, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
 import { Button, ActionButton } from "../../ui/button.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { openDemo } from "./demo-store.ts";
+import { useStartTraffic } from "./use-start-traffic.ts";
 
 /** Offers the demos on a cluster that is in use. It says what each creates before it writes anything. */
 export function DemoButton() {
@@ -49,13 +50,14 @@ export function DemoButton() {
 
 export function TrafficButton({ onStart }: { onStart?: () => void }) {
   const isRunning = useStore(trafficStore, ({ running }) => running);
+  const start = useStartTraffic();
   return (
     <Button
       mutates
       tone="primary"
       icon={<Waves aria-hidden size={14} />}
       onClick={() => {
-        void demoTraffic.start();
+        start();
         onStart?.();
       }}
       requires={trafficRequirement}

@@ -1,9 +1,11 @@
 import { useNavigate } from "@tanstack/react-router";
+import type { HttpClient } from "@vitrine/live-client";
 import { Check, Circle, LoaderCircle, Workflow, X } from "lucide-react";
 import { useEffect } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { formatInteger } from "../../format/numbers.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -37,22 +39,33 @@ export default function DemoPipeline({
   );
 }
 
+const OUTCOMES = { start: "The demo pipeline is running", remove: "Removed the demo pipeline" };
+
 const close = () => demoStore.setState({ isOpen: false });
 
 function DemoDialog({ names, exists, isRunning }: { names: DemoNames; exists: boolean; isRunning: boolean }) {
   const navigate = useNavigate({ from: "/c/$id" });
   const { progress, error } = useStore(demoStore);
   const isBusy = progress !== null && error === null;
-  const run = async (action: DemoAction) => {
-    if (!(await runDemo(action, names)) || !demoStore.getState().isOpen) return;
-    close();
-    if (action === "start") await navigate({ to: "/c/$id/flow" });
+  // The steps report to the store, because they continue when the dialog is closed.
+  const options = (action: DemoAction) => ({
+    request: (http: HttpClient) => runDemo(action, names, http),
+    done: (hasSucceeded: boolean) => (hasSucceeded ? OUTCOMES[action] : null),
+    onDone(hasSucceeded: boolean) {
+      if (!hasSucceeded || !demoStore.getState().isOpen) return;
+      close();
+      if (action === "start") void navigate({ to: "/c/$id/flow" });
+    },
+  });
+  const actions = {
+    start: useAction({ id: "demo.start", ...options("start") }),
+    remove: useAction({ id: "demo.remove", ...options("remove") }),
   };
   const button = (action: DemoAction) => ({
     mutates: true,
     requires: ADMINISTRATOR,
     disabledReason: isBusy ? "Wait for the current steps to finish." : null,
-    onClick: () => void run(action),
+    onClick: () => actions[action].run(),
     "data-testid": `demo-${action}`,
   });
   const shown = progress?.action ?? (exists ? "remove" : "start");

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { failure, show } from "../../../test/page.ts";
+import { actionHttp } from "../../rest/http.ts";
 import { demoNames } from "./demo-names.ts";
 import { runDemo } from "./demo-steps.ts";
 import { type DemoAction, demoStore } from "./demo-store.ts";
@@ -18,6 +19,7 @@ const resources = (sourceTopic: string, resultTopic: string, config: object): Re
   [`${group}/lag`]: { partitions: [{ topic: names.resultTopic }, { topic: resultTopic }] },
   [`${connector}/config`]: { "kafka.topic": sourceTopic },
   "/sql/catalog": {
+    queries: [],
     sources: [
       { name: names.sourceStream, topic: sourceTopic },
       { name: names.resultStream, topic: resultTopic },
@@ -33,6 +35,7 @@ const WRITES = [
   `PUT ${queue}`,
   `PUT ${connector}/config`,
   `PUT ${connector}/resume`,
+  `POST ${connector}/restart`,
   `PUT ${connector}/stop`,
   ...[source, result, queue, group, connector, `${connector}/offsets`].map((path) => `DELETE ${path}`),
 ];
@@ -42,7 +45,7 @@ async function run(action: DemoAction, existing: Record<string, unknown>, http: 
   const writes = WRITES.map((write) => [write, {}]);
   const page = await show(null, { http: { ...Object.fromEntries([...reads, ...writes]), ...http } });
   onTestFinished(() => demoStore.setState(demoStore.getInitialState()));
-  const outcome = runDemo(action, names);
+  const outcome = runDemo(action, names, actionHttp);
   for (let passedMs = 0; passedMs < ms; passedMs += 5_000) await page.pass(5_000);
   const succeeded = await outcome;
   return {
@@ -70,7 +73,21 @@ test("the pipeline is created from its topics to its connector, and resumed if i
     { topic: names.resultTopic },
     { "kafka.topic": names.sourceTopic, iterations: "100000", "max.interval": "200" },
   ]);
-  expect((await run("start", own)).writes).toEqual(["POST /sql", `PUT ${queue}`, `PUT ${connector}/resume`]);
+  const restart = `POST ${connector}/restart?includeTasks=true&onlyFailed=true`;
+  expect((await run("start", own)).writes).toEqual(["POST /sql", `PUT ${queue}`, `PUT ${connector}/resume`, restart]);
+});
+
+test.each([
+  ["RUNNING", true, []],
+  ["PAUSED", true, [{ sql: "RESUME Q;" }]],
+  ["ERROR", false, []],
+])("Resume finds its query %s", async (state, succeeded, statements) => {
+  const queries = [{ id: "Q", sink: names.resultStream, state }];
+  const outcome = await run("start", { ...own, "/sql/catalog": { sources: [], queries } });
+  expect([outcome.succeeded, outcome.bodies.filter((body) => Object.hasOwn(body ?? {}, "sql"))]).toEqual([
+    succeeded,
+    statements,
+  ]);
 });
 
 test.each([

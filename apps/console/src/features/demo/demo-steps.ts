@@ -1,7 +1,7 @@
 /** Creates and removes the demo pipeline. Every step can be repeated, so both actions can resume after a failure. */
 import type { GroupLagReply, QueueDetail, TopicDetail } from "@vitrine/api";
 import { RetryPeriod } from "@vitrine/core/running-time";
-import { ProblemError } from "@vitrine/live-client";
+import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { liveHttp } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import type { SqlCatalog } from "../sql/catalog.ts";
@@ -18,7 +18,7 @@ const RETRY_BACKOFF_MS = 500;
 
 interface Step {
   readonly label: string;
-  run(names: DemoNames): Promise<unknown>;
+  run(names: DemoNames, http: HttpClient): Promise<unknown>;
 }
 
 export function stepsOf(action: DemoAction, names: DemoNames): readonly Step[] {
@@ -37,18 +37,18 @@ export function stepsOf(action: DemoAction, names: DemoNames): readonly Step[] {
         { label: `Delete connector ${connector} and its offsets`, run: deleteConnector },
         { label: `Delete queue ${queue}`, run: deleteQueue },
         // Other tabs leave the group when this topic disappears.
-        { label: `Delete topic ${resultTopic}`, run: () => deleteTopic(resultTopic, names) },
+        { label: `Delete topic ${resultTopic}`, run: (_, http) => deleteTopic(resultTopic, names, http) },
         { label: `Delete group ${group}`, run: deleteGroup },
-        { label: `Delete topic ${sourceTopic}`, run: () => deleteTopic(sourceTopic, names) },
+        { label: `Delete topic ${sourceTopic}`, run: (_, http) => deleteTopic(sourceTopic, names, http) },
       ];
 }
 
 /** Reports its progress and any error in `demoStore`, and returns whether it succeeded. */
-export async function runDemo(action: DemoAction, names: DemoNames): Promise<boolean> {
+export async function runDemo(action: DemoAction, names: DemoNames, http: HttpClient): Promise<boolean> {
   try {
     for (const [index, step] of stepsOf(action, names).entries()) {
       demoStore.setState({ progress: { action, step: index }, error: null });
-      await retrying([503], () => step.run(names));
+      await retrying([503], () => step.run(names, http));
     }
     demoStore.setState({ progress: null });
     return true;
@@ -58,7 +58,7 @@ export async function runDemo(action: DemoAction, names: DemoNames): Promise<boo
   }
 }
 
-async function createTopics(names: DemoNames): Promise<void> {
+async function createTopics(names: DemoNames, http: HttpClient): Promise<void> {
   const { sourceTopic, resultTopic, group, queue, topicMark } = names;
   if ((await find(`/topics/${sourceTopic}`)) === null)
     for (const [type, name] of [
@@ -69,14 +69,14 @@ async function createTopics(names: DemoNames): Promise<void> {
       if ((await find(`/${type}s/${name}`)) !== null) throw nameTaken(type, name);
   for (const topic of [sourceTopic, resultTopic]) {
     const found = await find<TopicDetail>(`/topics/${topic}`);
-    if (found === null) await liveHttp.createTopic(topic, { partitions: 3, config: topicMark });
+    if (found === null) await http.createTopic(topic, { partitions: 3, config: topicMark });
     else if (!isDemoTopic(found, names)) throw nameTaken("topic", topic);
   }
 }
 
-async function deleteTopic(topic: string, names: DemoNames): Promise<void> {
+async function deleteTopic(topic: string, names: DemoNames, http: HttpClient): Promise<void> {
   const found = await find<TopicDetail>(`/topics/${topic}`);
-  if (found !== null && isDemoTopic(found, names)) await remove(`/topics/${topic}`);
+  if (found !== null && isDemoTopic(found, names)) await remove(http, `/topics/${topic}`);
 }
 
 /** The existing streams with the demo's names, in the order in which they can be dropped. */
@@ -90,29 +90,39 @@ async function findStreams({ sourceStream, sourceTopic, resultStream, resultTopi
   );
 }
 
-async function createStreams(names: DemoNames): Promise<void> {
+async function createStreams(names: DemoNames, http: HttpClient): Promise<void> {
   for (const { name, isOwn } of await findStreams(names)) if (!isOwn) throw nameTaken("stream", name);
-  await runStatement(`CREATE STREAM IF NOT EXISTS ${names.sourceStream} (orderid INT, itemid STRING, orderunits DOUBLE)
-  WITH (KAFKA_TOPIC = '${names.sourceTopic}', VALUE_FORMAT = 'JSON');
-CREATE STREAM IF NOT EXISTS ${names.resultStream} WITH (KAFKA_TOPIC = '${names.resultTopic}') AS
-  SELECT * FROM ${names.sourceStream} WHERE orderunits >= 5;`);
+  const { sourceStream, sourceTopic, resultStream, resultTopic } = names;
+  const query = (await find<SqlCatalog>("/sql/catalog"))?.queries.find(({ sink }) => sink === resultStream);
+  if (query?.state === "ERROR") throw new Error(`The query ${query.id} has failed: ${query.error}`);
+  if (query?.state === "PAUSED") await runStatement(http, `RESUME ${query.id};`);
+  if (query !== undefined) return;
+  // The stream outlasts a terminated query, so IF NOT EXISTS would start none.
+  await runStatement(
+    http,
+    `CREATE STREAM IF NOT EXISTS ${sourceStream} (orderid INT, itemid STRING, orderunits DOUBLE)
+  WITH (KAFKA_TOPIC = '${sourceTopic}', VALUE_FORMAT = 'JSON');
+CREATE OR REPLACE STREAM ${resultStream} WITH (KAFKA_TOPIC = '${resultTopic}') AS
+  SELECT * FROM ${sourceStream} WHERE orderunits >= 5;`,
+  );
 }
 
-async function dropStreams(names: DemoNames): Promise<void> {
+async function dropStreams(names: DemoNames, http: HttpClient): Promise<void> {
   for (const { name, isOwn } of await findStreams(names))
-    if (isOwn) await runStatement(`DROP STREAM IF EXISTS ${name};`);
+    if (isOwn) await runStatement(http, `DROP STREAM IF EXISTS ${name};`);
 }
 
-async function createQueue({ queue, resultTopic }: DemoNames): Promise<void> {
+async function createQueue({ queue, resultTopic }: DemoNames, http: HttpClient): Promise<void> {
   const found = await find<QueueDetail>(`/queues/${queue}`);
   if (found?.topics.some((topic) => topic !== resultTopic)) throw nameTaken("queue", queue);
-  await liveHttp.text("PUT", `/queues/${queue}`, { json: { topic: resultTopic, dead_letter_topic: null } });
+  await http.text("PUT", `/queues/${queue}`, { json: { topic: resultTopic, dead_letter_topic: null } });
 }
 
-async function deleteQueue({ queue, resultTopic }: DemoNames): Promise<void> {
+async function deleteQueue({ queue, resultTopic }: DemoNames, http: HttpClient): Promise<void> {
   setConsuming(false);
   const found = await find<QueueDetail>(`/queues/${queue}`);
-  if (found?.topics.every((topic) => topic === resultTopic)) await retrying([409], () => remove(`/queues/${queue}`));
+  if (found?.topics.every((topic) => topic === resultTopic))
+    await retrying([409], () => remove(http, `/queues/${queue}`));
 }
 
 async function findConnector({ connector, sourceTopic }: DemoNames) {
@@ -121,7 +131,7 @@ async function findConnector({ connector, sourceTopic }: DemoNames) {
   return { path, exists: config !== null, isOwn: config?.["kafka.topic"] === sourceTopic };
 }
 
-async function createConnector(names: DemoNames): Promise<void> {
+async function createConnector(names: DemoNames, http: HttpClient): Promise<void> {
   const { path, exists, isOwn } = await findConnector(names);
   if (exists && !isOwn) throw nameTaken("connector", names.connector);
   const json = {
@@ -135,26 +145,28 @@ async function createConnector(names: DemoNames): Promise<void> {
     "value.converter.schemas.enable": "false",
   };
   await retrying([409], () =>
-    exists ? liveHttp.text("PUT", `${path}/resume`) : liveHttp.text("PUT", `${path}/config`, { json }),
+    exists ? http.text("PUT", `${path}/resume`) : http.text("PUT", `${path}/config`, { json }),
   );
+  // Resuming does not start a failed task.
+  if (exists) await retrying([409], () => http.text("POST", `${path}/restart?includeTasks=true&onlyFailed=true`));
 }
 
 /** Offsets outlast their connector, and would count towards the next demo's limit. */
-async function deleteConnector(names: DemoNames): Promise<void> {
+async function deleteConnector(names: DemoNames, http: HttpClient): Promise<void> {
   const { path, isOwn } = await findConnector(names);
   if (!isOwn) return;
   // Connect rejects these requests during a rebalance, and until the tasks have stopped.
   await retrying([400, 409], async () => {
-    await liveHttp.text("PUT", `${path}/stop`);
-    await remove(`${path}/offsets`);
-    await remove(path);
+    await http.text("PUT", `${path}/stop`);
+    await remove(http, `${path}/offsets`);
+    await remove(http, path);
   });
 }
 
-async function deleteGroup({ group, resultTopic }: DemoNames): Promise<void> {
+async function deleteGroup({ group, resultTopic }: DemoNames, http: HttpClient): Promise<void> {
   const lag = await find<GroupLagReply>(`/groups/${group}/lag`);
   if (lag?.partitions.every(({ topic }) => topic === resultTopic))
-    await retrying([409], () => remove(`/groups/${group}`));
+    await retrying([409], () => remove(http, `/groups/${group}`));
 }
 
 function nameTaken(type: string, name: string): Error {
@@ -165,8 +177,8 @@ function find<Reply>(path: string): Promise<Reply | null> {
   return liveHttp.json<Reply>("GET", path).catch(nullIfAbsent);
 }
 
-function remove(path: string): Promise<unknown> {
-  return liveHttp.text("DELETE", path).catch(nullIfAbsent);
+function remove(http: HttpClient, path: string): Promise<unknown> {
+  return http.text("DELETE", path).catch(nullIfAbsent);
 }
 
 /** 501: this cluster does not have the service. */

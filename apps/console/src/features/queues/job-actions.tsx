@@ -3,8 +3,7 @@ import type { OpenJob, QueueDetail } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -13,33 +12,37 @@ import type { DeadJobRow } from "./parse-dead-jobs.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
 import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 
-const IN_PROGRESS = "The request is in progress.";
-
 export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; job: DeadJobRow; onDone: () => void }) {
   const requires = useQueueRequirements(detail);
   const isOnKafka = useIsOnKafka(detail);
   const [isConfirming, setConfirming] = useState(false);
   const path = `${queuePath(detail.queue)}/dead/${job.partition}/${job.offset}`;
-  const request = (method: string, suffix: string, outcome: string) => ({
-    refresh: QUEUES_KEY,
-    request: () => http.text(method, path + suffix),
-    done: () => `Job ${recordLabel(job.source)} was ${outcome}`,
-    onDone,
-    showsErrorInline: true,
+  const common = { refresh: QUEUES_KEY, onDone, showsErrorInline: true };
+  const [needsCopy, setNeedsCopy] = useState(false);
+  const retry = useAction({
+    ...common,
+    id: "job.retry",
+    request: (http) => http.text("POST", `${path}/retry${needsCopy ? "?mode=copy" : ""}`),
+    done: () => `Job ${recordLabel(job.source)} was ${needsCopy ? "copied to its topic" : "returned to the queue"}`,
   });
-  const retry = useDialogMutation(request("POST", "/retry", "returned to the queue"));
-  const copy = useDialogMutation(request("POST", "/retry?mode=copy", "copied to its topic"));
-  const discard = useDialogMutation(request("DELETE", "", "discarded"));
-  const needsCopy = retry.error instanceof ProblemError && retry.error.problem.type.endsWith("/job-needs-copy");
-  const isPending = retry.isPending || copy.isPending || discard.isPending;
-  const disabledReason = isOnKafka ? "Apache Kafka cannot change single jobs." : isPending ? IN_PROGRESS : null;
+  const discard = useAction({
+    ...common,
+    id: "job.discard",
+    request: (http) => http.text("DELETE", path),
+    done: () => `Job ${recordLabel(job.source)} was discarded`,
+  });
+  const lacksRecord = retry.error instanceof ProblemError && retry.error.problem.type.endsWith("/job-needs-copy");
+  if (lacksRecord && !needsCopy) setNeedsCopy(true);
+  const disabledReason = isOnKafka
+    ? "Apache Kafka cannot change single jobs."
+    : (retry.blockedReason ?? discard.blockedReason);
   return (
     <div className="mb-4 flex flex-col gap-2">
       <div className="flex flex-wrap gap-2">
         <ActionButton
           requires={needsCopy ? requires.copy : requires.redrive}
           disabledReason={disabledReason}
-          onClick={() => (needsCopy ? copy : retry).mutate()}
+          onClick={() => retry.run()}
           data-testid="retry-job"
         >
           {needsCopy ? "Retry as a copy" : "Retry"}
@@ -47,7 +50,7 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
         <ActionButton
           requires={requires.discard}
           disabledReason={disabledReason}
-          onClick={() => (isConfirming ? discard.mutate() : setConfirming(true))}
+          onClick={() => (isConfirming ? discard.run() : setConfirming(true))}
           data-testid="discard-job"
         >
           {isConfirming ? "Confirm discard" : "Discard"}
@@ -62,25 +65,25 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
       {isConfirming && (
         <Notice tone="warn">A discarded job cannot be retried. Its dead letter stays in the topic.</Notice>
       )}
-      <FormError showsTitle error={discard.error ?? (needsCopy ? copy.error : retry.error)} />
+      <FormError showsTitle error={discard.error ?? (lacksRecord ? null : retry.error)} />
     </div>
   );
 }
 
 export function RunNowButton({ queue, job }: { queue: string; job: OpenJob }) {
-  const run = useDialogMutation({
+  const run = useAction({
+    id: "job.run",
     refresh: QUEUES_KEY,
-    request: () => http.text("POST", `${queuePath(queue)}/delayed/${job.topic}/${job.partition}/${job.offset}/run`),
+    request: (http) => http.text("POST", `${queuePath(queue)}/delayed/${job.topic}/${job.partition}/${job.offset}/run`),
     done: () => `Job ${recordLabel(job)} is waiting for a worker`,
-    onDone: () => {},
   });
   return (
     // A click on the row opens the record.
     <span role="presentation" onClick={(event) => event.stopPropagation()}>
       <ActionButton
         requires={[onGroup("READ", queue), onTopic("READ", job.topic)]}
-        disabledReason={run.isPending ? IN_PROGRESS : null}
-        onClick={() => run.mutate()}
+        disabledReason={run.blockedReason}
+        onClick={() => run.run()}
         data-testid="run-job"
       >
         Run now

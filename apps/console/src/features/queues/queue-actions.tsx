@@ -1,33 +1,49 @@
 import type { QueueDetail } from "@vitrine/api";
-import { Eraser, Pause, Play, RotateCcw, Settings2, Trash2 } from "lucide-react";
+import { Eraser, Pause, Play, Plus, RotateCcw, Settings2, Trash2 } from "lucide-react";
 import { useState } from "react";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { onTopic } from "../../access/permission.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { ActionButton } from "../../ui/button.tsx";
+import { AddJobDialog } from "./add-job-dialog.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
 import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { RedriveDialog } from "./redrive-dialog.tsx";
 import { DeleteDialog, PurgeDialog } from "./remove-dialogs.tsx";
 import { SettingsDialog } from "./settings-dialogs.tsx";
 
-const DIALOGS = { redrive: RedriveDialog, settings: SettingsDialog, purge: PurgeDialog, delete: DeleteDialog };
+const DIALOGS = {
+  add: AddJobDialog,
+  redrive: RedriveDialog,
+  settings: SettingsDialog,
+  purge: PurgeDialog,
+  delete: DeleteDialog,
+};
 
 /** The buttons of a queue's page, and their dialogs. */
 export function QueueActions({ detail }: { detail: QueueDetail }) {
-  const { queue, dead, settings } = detail;
+  const { queue, topics, dead, settings } = detail;
   const [open, setOpen] = useState<keyof typeof DIALOGS | null>(null);
   const requires = useQueueRequirements(detail);
-  const togglePause = useDialogMutation({
+  const togglePause = useAction({
+    id: "queue.pause",
     refresh: QUEUES_KEY,
-    request: () => http.json<QueueDetail>("PATCH", queuePath(queue), { json: { paused: !settings.paused } }),
+    request: (http) => http.json<QueueDetail>("PATCH", queuePath(queue), { json: { paused: !settings.paused } }),
     done: (changed) => `Queue ${queue} was ${changed.settings.paused ? "paused" : "resumed"}`,
-    onDone: () => {},
   });
   const OpenDialog = open === null ? null : DIALOGS[open];
   const PauseIcon = settings.paused ? Play : Pause;
   const missing = settings.dead_letter_topic === null ? "dead-letter topic" : dead === 0 ? "dead jobs" : null;
   return (
     <>
+      <ActionButton
+        icon={<Plus aria-hidden size={13} />}
+        requires={topics.length === 1 ? onTopic("WRITE", topics[0]!) : undefined}
+        disabledReason={topics.length === 0 ? "The queue has no topic." : null}
+        onClick={() => setOpen("add")}
+        data-testid="add-job"
+      >
+        Add job
+      </ActionButton>
       <ActionButton
         icon={<RotateCcw aria-hidden size={13} />}
         requires={requires.redrive}
@@ -40,7 +56,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
       <ActionButton
         icon={<PauseIcon aria-hidden size={13} />}
         requires={requires.change}
-        onClick={() => togglePause.isPending || togglePause.mutate()}
+        onClick={() => togglePause.run()}
         data-testid="pause-queue"
       >
         {settings.paused ? "Resume delivery" : "Pause delivery"}

@@ -1,7 +1,8 @@
-import type { QueueList, QueueSummary } from "@vitrine/api";
+import type { QueueDetail, QueueList, QueueSummary } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { sessionFetch } from "../../access/session.ts";
 import { root } from "../../url/root.ts";
+import { readTagged } from "../../rest/read-tagged.ts";
 import { type Polled, usePolled } from "../../rest/use-polled.ts";
 
 /** Invalidating this key refreshes everything that is shown about queues. */
@@ -18,6 +19,15 @@ export function withMeasuredCounts<Queue extends QueueSummary>(queue: Queue): Qu
   if (queue.topics.length > 0) return queue;
   const open = { lag: null, waiting: null, in_flight: null, delayed: null, oldest_age_ms: null };
   return { ...queue, ...open, accepted: null, failed: null, failed_attempts: null, lost: null };
+}
+
+/** The preview of an action on a queue: its current counts and settings. */
+export function queuePreview(queue: string) {
+  const read = async (signal: AbortSignal) => {
+    const { data, unchanged } = await readTagged<QueueDetail>(queuePath(queue), signal);
+    return { ...withMeasuredCounts(data), unchanged };
+  };
+  return { key: [queue], read };
 }
 
 interface ListedQueues extends QueueList {

@@ -190,8 +190,8 @@ test("each action sends its own request", async () => {
     ["PATCH /queues/mail", { paused: true }],
     ["PATCH /queues/mail", { backoff_max_ms: 300_000 }],
     ["POST /queues/mail/redrive?max=3"],
-    ["POST /queues/mail/purge"],
-    ["DELETE /queues/mail"],
+    ["POST /queues/mail/purge?max_open=65"],
+    ["DELETE /queues/mail?max_open=65&max_dead=3"],
   ]);
 });
 
@@ -251,6 +251,8 @@ test("the list filters by queue or topic, and creates a queue under a name that 
   await page.click("create-queue");
   await page.fill("Name", "mail");
   expect(page.disabledReason("create-queue-confirm")).toBe("Queue mail already exists.");
+  await page.fill("Name", "my jobs");
+  expect(page.disabledReason("create-queue-confirm")).toMatch(/^Enter a topic/);
   for (const [label, value] of Object.entries({
     Name: " sms ",
     Topic: "texts",

@@ -2,16 +2,14 @@ import type { QueueDetail, RedriveReply } from "@vitrine/api";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { parseInteger } from "../../url/search.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
-import { queuePath, QUEUES_KEY } from "./queue-http.ts";
+import { queuePath, queuePreview, QUEUES_KEY } from "./queue-http.ts";
 
 /** The limit of one request. */
 const REDRIVEN_MAX = 10_000;
@@ -19,23 +17,30 @@ const SKIPPED_SHOWN_MAX = 10;
 
 /** Stays open while dead jobs remain, or to report those that were skipped. */
 export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClose: () => void }) {
-  const { queue, topics, dead } = detail;
-  const [text, setText] = useState(String(Math.min(dead ?? REDRIVEN_MAX, REDRIVEN_MAX)));
+  const { queue, topics } = detail;
+  // Null until the user edits the number, which until then follows the count.
+  const [typed, setTyped] = useState<string | null>(null);
   const requires = useQueueRequirements(detail);
   const isOnKafka = useIsOnKafka(detail);
   const [mode, setMode] = useState(isOnKafka ? "copy" : "in_place");
-  const max = parseInteger(text.trim(), { min: 1, max: REDRIVEN_MAX });
-  const error = max === null ? `Enter an integer from 1 to ${REDRIVEN_MAX}.` : null;
-  const path = `${queuePath(queue)}/redrive?max=${max ?? "N"}${mode === "copy" ? "&mode=copy" : ""}`;
-  const mutation = useDialogMutation({
+  const textFor = (count: number | null) => typed ?? String(Math.min(count ?? REDRIVEN_MAX, REDRIVEN_MAX));
+  const maxFor = (count: number | null) => parseInteger(textFor(count).trim(), { min: 1, max: REDRIVEN_MAX });
+  const pathFor = (count: number | null) =>
+    `${queuePath(queue)}/redrive?max=${maxFor(count) ?? "N"}${mode === "copy" ? "&mode=copy" : ""}`;
+  const redrive = useAction({
+    id: "queue.redrive",
+    preview: queuePreview(queue),
     refresh: QUEUES_KEY,
-    request: () => http.json<RedriveReply>("POST", path),
+    request: (http, confirmed) => http.json<RedriveReply>("POST", pathFor(confirmed.dead)),
     done: ({ redriven }) => `${plural(redriven, "job")} redriven`,
     onDone: ({ remaining, skipped }) => {
       if (remaining === 0 && skipped.length === 0) onClose();
     },
     showsErrorInline: true,
   });
+  const { dead } = redrive.preview ?? detail;
+  const text = textFor(dead);
+  const error = maxFor(dead) === null ? `Enter an integer from 1 to ${REDRIVEN_MAX}.` : null;
   return (
     <FormDialog
       title={`Redrive the dead jobs of ${queue}`}
@@ -48,10 +53,11 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
       submit={{
         children: "Redrive",
         requires: mode === "copy" ? requires.copy : requires.redrive,
-        disabledReason: mutation.isPending ? "The request is in progress." : error,
+        disabledReason: dead === 0 ? "The queue has no dead jobs." : error,
         "data-testid": "redrive-confirm",
       }}
-      onSubmit={() => mutation.mutate()}
+      action={redrive}
+      onSubmit={() => redrive.run()}
       onClose={onClose}
     >
       <InputField
@@ -59,17 +65,16 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
         inputMode="numeric"
         label="Maximum number of jobs"
         help={dead === null ? undefined : `The queue has ${plural(dead, "dead job")}.`}
-        error={error}
+        error={dead === 0 ? null : error}
         value={text}
-        onValue={setText}
+        onValue={setTyped}
       />
       <SelectField label="Method" value={mode} onValue={setMode}>
         {!isOnKafka && <option value="in_place">Deliver the original records again</option>}
         <option value="copy">Append copies to the topic</option>
       </SelectField>
-      {mutation.data !== undefined && <RedriveResult result={mutation.data} />}
-      <FormError showsTitle error={mutation.error} />
-      <CommandLine command={curl({ method: "POST", path })} />
+      {redrive.result !== undefined && <RedriveResult result={redrive.result} />}
+      <CommandLine command={curl({ method: "POST", path: pathFor(dead) })} />
     </FormDialog>
   );
 }

@@ -1,38 +1,46 @@
 import { useNavigate } from "@tanstack/react-router";
 import type { CreateQueueBody, QueueDetail, QueueSettings, QueueSummary } from "@vitrine/api";
+import { checkTopicName } from "@vitrine/core";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
-import { http } from "../../rest/http.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
+import { ChangedMeanwhile } from "../../ui/changed-meanwhile.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
+import { useName } from "../../ui/use-name.ts";
+import { pathNameError } from "../../url/path-name.ts";
 import { useCreateQueueRequirement } from "./queue-access.ts";
-import { queuePath, QUEUES_KEY } from "./queue-http.ts";
+import { queuePath, queuePreview, QUEUES_KEY } from "./queue-http.ts";
 import { NUMBER_SETTINGS, readDraft, type SettingsDraft, settingText } from "./settings-form.ts";
+
+const NAME_LENGTH_MAX = 1_000;
 
 export function CreateQueueDialog({ existing, onClose }: { existing: readonly QueueSummary[]; onClose: () => void }) {
   const navigate = useNavigate({ from: "/c/$id" });
-  const [name, setName] = useState("");
-  const [topic, setTopic] = useState("");
+  const [queue, nameInput] = useName();
+  const [topic, topicInput] = useName();
   const [from, setFrom] = useState("earliest");
-  const form = useSettingsForm(null);
-  const queue = name.trim();
+  const [draft, setDraft] = useState<SettingsDraft>({});
+  const { changes, errors } = readDraft(draft, null);
   const requires = useCreateQueueRequirement(queue || null);
   const json: CreateQueueBody = {
-    ...(topic.trim() !== "" && { topic: topic.trim() }),
+    ...(topic !== "" && { topic }),
     ...(from === "latest" && { from }),
-    ...form.changes,
+    ...changes,
   };
-  const mutation = useDialogMutation({
-    request: () => http.json("PUT", queuePath(queue), { json }),
+  const create = useAction({
+    id: "queue.create",
+    request: (http) => http.json("PUT", queuePath(queue), { json, ifNoneMatch: "*" }),
     done: () => `Queue ${queue} was created`,
     onDone: () => void navigate({ to: "/c/$id/queues/$queue", params: { queue }, replace: true }),
+    fields: { "/name": queue, "/topic": topic || queue, ...fieldsOf(draft) },
+    fieldOf: ({ type }) => (/\/(queue-exists|not-a-queue)$/.test(type) ? "/name" : null),
     showsErrorInline: true,
   });
-  const isSent = mutation.isPending || mutation.isSuccess;
+  const isSent = create.isPending || create.result !== undefined;
   const nameError = isSent ? null : checkName(queue, existing);
+  const topicError = queue === "" || nameError !== null ? null : checkTopic(topic, queue);
   return (
     <FormDialog
       title="Create queue"
@@ -42,79 +50,113 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
         children: "Create queue",
         mutates: true,
         requires,
-        disabledReason: queue === "" ? "Enter a name first." : (nameError ?? blockedReason(form, isSent)),
+        disabledReason: queue === "" ? "Enter a name first." : (nameError ?? topicError ?? Object.values(errors)[0]),
         "data-testid": "create-queue-confirm",
       }}
-      onSubmit={() => mutation.mutate()}
+      action={create}
+      onSubmit={() => create.run()}
       onClose={onClose}
     >
-      <InputField autoFocus label="Name" error={nameError} value={name} onValue={setName} />
+      <InputField autoFocus label="Name" error={nameError ?? create.fieldError("/name")} {...nameInput} />
       <div className="grid gap-3 sm:grid-cols-2">
-        <InputField label="Topic" placeholder={queue || "The queue's name"} value={topic} onValue={setTopic} />
+        <InputField
+          label="Topic"
+          placeholder={queue || "The queue's name"}
+          error={topicError ?? create.fieldError("/topic")}
+          {...topicInput}
+        />
         <SelectField label="Start from" value={from} onValue={setFrom}>
           <option value="earliest">The earliest record</option>
           <option value="latest">New records only</option>
         </SelectField>
-        <SettingsFields form={form} emptyTopic={queue === "" ? "Default" : `${queue}.dead`} />
+        <SettingsFields
+          current={null}
+          draft={draft}
+          onDraft={setDraft}
+          fieldError={create.fieldError}
+          emptyTopic={queue === "" ? "Default" : `${queue}.dead`}
+        />
       </div>
-      <FormError showsTitle error={mutation.error} />
       <CommandLine command={curl({ method: "PUT", path: queuePath(queue || "NAME"), json })} />
     </FormDialog>
   );
 }
 
 function checkName(queue: string, existing: readonly QueueSummary[]): string | null {
-  if (queue === "." || queue === "..") return `"${queue}" cannot be part of a URL. Choose another name.`;
-  // The request would change that queue's settings.
-  return existing.some((row) => row.queue === queue) ? `Queue ${queue} already exists.` : null;
+  if (existing.some((row) => row.queue === queue)) return `Queue ${queue} already exists.`;
+  return pathNameError(queue, NAME_LENGTH_MAX);
 }
 
-export function SettingsDialog({ detail: { queue, settings }, onClose }: { detail: QueueDetail; onClose: () => void }) {
-  const form = useSettingsForm(settings);
-  const request = { method: "PATCH", path: queuePath(queue), json: form.changes };
-  const mutation = useDialogMutation({
+function checkTopic(topic: string, queue: string): string | null {
+  if (topic !== "") return checkTopicName(topic);
+  return checkTopicName(queue) && "Enter a topic, because the queue's name is not a valid topic name.";
+}
+
+export function SettingsDialog({ detail, onClose }: { detail: QueueDetail; onClose: () => void }) {
+  const { queue } = detail;
+  const [draft, setDraft] = useState<SettingsDraft>({});
+  const save = useAction({
+    id: "queue.configure",
+    preview: queuePreview(queue),
     refresh: QUEUES_KEY,
-    request: () => http.json(request.method, request.path, { json: request.json }),
+    request: (http, { settings, unchanged }) =>
+      http.json("PATCH", queuePath(queue), { json: readDraft(draft, settings).changes, ...unchanged }),
     done: () => `The settings of ${queue} were saved`,
     onDone: onClose,
+    fields: fieldsOf(draft),
     showsErrorInline: true,
   });
-  const unchanged = Object.keys(form.changes).length === 0 ? "No setting has changed." : null;
+  const { settings } = save.preview ?? detail;
+  const { changes, errors } = readDraft(draft, settings);
+  const shown = NUMBER_SETTINGS.map(({ name, label }) => [label, settingText(name, settings[name])] as const);
   return (
     <FormDialog
       title={`Settings of ${queue}`}
       testId="queue-settings-dialog"
       submit={{
         children: "Save",
-        disabledReason: blockedReason(form, mutation.isPending) ?? unchanged,
+        disabledReason:
+          Object.values(errors)[0] ?? (Object.keys(changes).length === 0 ? "No setting has changed." : null),
         "data-testid": "queue-settings-confirm",
       }}
-      onSubmit={() => mutation.mutate()}
+      action={save}
+      onSubmit={() => save.run()}
       onClose={onClose}
     >
+      <ChangedMeanwhile
+        settings={{ ...Object.fromEntries(shown), "Dead-letter topic": settings.dead_letter_topic ?? "none" }}
+      />
       <div className="grid gap-3 sm:grid-cols-2">
-        <SettingsFields form={form} emptyTopic="None: failed jobs are discarded" />
+        <SettingsFields
+          current={settings}
+          draft={draft}
+          onDraft={setDraft}
+          fieldError={save.fieldError}
+          emptyTopic="None: failed jobs are discarded"
+        />
       </div>
-      <FormError showsTitle error={mutation.error} />
-      <CommandLine command={curl(request)} />
+      <CommandLine command={curl({ method: "PATCH", path: queuePath(queue), json: changes })} />
     </FormDialog>
   );
 }
 
-function useSettingsForm(current: QueueSettings | null) {
-  const [draft, setDraft] = useState<SettingsDraft>({});
-  return { current, draft, setDraft, ...readDraft(draft, current) };
+/** Each setting's text by its JSON Pointer. */
+function fieldsOf(draft: SettingsDraft): Record<string, unknown> {
+  const names = [...NUMBER_SETTINGS.map(({ name }) => name), "dead_letter_topic" as const];
+  return Object.fromEntries(names.map((name) => [`/${name}`, draft[name]]));
 }
 
-type SettingsForm = ReturnType<typeof useSettingsForm>;
-
-function blockedReason({ errors }: SettingsForm, isPending: boolean): string | null {
-  return isPending ? "The request is in progress." : (Object.values(errors)[0] ?? null);
+interface SettingsFieldsProps {
+  current: QueueSettings | null;
+  draft: SettingsDraft;
+  onDraft: (draft: SettingsDraft) => void;
+  fieldError: (pointer: string) => string | null;
+  /** Explains an empty dead-letter topic field. */
+  emptyTopic: string;
 }
 
-/** `emptyTopic` explains an empty dead-letter topic field. */
-function SettingsFields({ form, emptyTopic }: { form: SettingsForm; emptyTopic: string }) {
-  const { current, draft, setDraft, errors } = form;
+function SettingsFields({ current, draft, onDraft, fieldError, emptyTopic }: SettingsFieldsProps) {
+  const { errors } = readDraft(draft, current);
   return (
     <>
       {NUMBER_SETTINGS.map(({ name, label, help }) => (
@@ -122,18 +164,19 @@ function SettingsFields({ form, emptyTopic }: { form: SettingsForm; emptyTopic: 
           key={name}
           label={label}
           help={help}
-          error={errors[name]}
+          error={errors[name] ?? fieldError(`/${name}`)}
           placeholder={current === null ? "Default" : ""}
           value={draft[name] ?? (current === null ? "" : settingText(name, current[name]))}
-          onValue={(value) => setDraft({ ...draft, [name]: value })}
+          onValue={(value) => onDraft({ ...draft, [name]: value })}
         />
       ))}
       <InputField
         label="Dead-letter topic"
         help="Stores failed jobs for a redrive."
+        error={errors.dead_letter_topic ?? fieldError("/dead_letter_topic")}
         placeholder={emptyTopic}
         value={draft.dead_letter_topic ?? current?.dead_letter_topic ?? ""}
-        onValue={(value) => setDraft({ ...draft, dead_letter_topic: value })}
+        onValue={(value) => onDraft({ ...draft, dead_letter_topic: value })}
       />
     </>
   );

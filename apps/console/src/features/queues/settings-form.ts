@@ -1,5 +1,6 @@
-/** Converts between a queue's settings and the text of their form fields. The server checks the ranges. */
+/** Converts between a queue's settings and the text of their form fields. The server checks most ranges. */
 import type { ChangeQueueBody, QueueSettings } from "@vitrine/api";
+import { checkTopicName } from "@vitrine/core";
 import { durationError, parseDuration } from "../../format/quantities.ts";
 
 export const NUMBER_SETTINGS = [
@@ -41,9 +42,14 @@ export function readDraft(draft: SettingsDraft, current: QueueSettings | null) {
     const isDuration = name.endsWith("_ms");
     const value = isDuration ? parseDuration(text) : /^\d{1,15}$/.test(text) ? Number(text) : null;
     if (value === null || value < 0) errors[name] = isDuration ? durationError(text) : "Enter a positive integer.";
+    // The server would state this limit in milliseconds.
+    else if (name === "lock_ms" && value < 1_000) errors[name] = "Enter at least 1 s.";
     else if (value !== current?.[name]) changes[name] = value;
   }
   const topic = draft.dead_letter_topic?.trim();
-  if (topic !== undefined && topic !== (current?.dead_letter_topic ?? "")) changes.dead_letter_topic = topic || null;
+  const topicError = topic ? checkTopicName(topic) : null;
+  if (topicError !== null) errors.dead_letter_topic = topicError;
+  else if (topic !== undefined && topic !== (current?.dead_letter_topic ?? ""))
+    changes.dead_letter_topic = topic || null;
   return { changes, errors };
 }

@@ -1,9 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { compatibilityRequest, readOwnConfig, sendInOrder } from "../../rest/subject-admin.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { compatibilityRequest, readOwnConfig, readUnchanged, sendInOrder } from "../../rest/subject-admin.ts";
+import { useAction } from "../../rest/use-action.ts";
+import { ChangedMeanwhile } from "../../ui/changed-meanwhile.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { SelectField } from "../../ui/field.tsx";
@@ -30,18 +30,26 @@ export function useOwnConfig(subject: string | null) {
 
 /** Changes the compatibility level of one subject, or the default level if `subject` is null. */
 export function CompatibilityDialog({ subject, onClose }: { subject: string | null; onClose: () => void }) {
-  const config = useOwnConfig(subject);
-  const current = config.data === undefined ? null : (config.data.compatibilityLevel ?? inherited);
   const [picked, setPicked] = useState<string | null>(null);
-  const level = picked ?? current;
-  const request = compatibilityRequest(subject, level === inherited ? null : level);
-  const save = useDialogMutation({
+  const requestFor = (chosen: string | null) => compatibilityRequest(subject, chosen === inherited ? null : chosen);
+  const save = useAction({
+    id: "schema.compatibility",
+    preview: {
+      key: [subject],
+      read: async (signal) => ({
+        unchanged: await readUnchanged(subject, signal),
+        config: await readOwnConfig(subject, signal),
+      }),
+    },
     refresh: ["schemas"],
-    request: () => sendInOrder([request]),
-    done: () => (level === inherited ? `${subject} uses the default compatibility` : `Compatibility is now ${level}`),
+    request: (http, { unchanged }) => sendInOrder(http, [requestFor(picked)], unchanged),
+    done: () => (picked === inherited ? `${subject} uses the default compatibility` : `Compatibility is now ${picked}`),
     onDone: onClose,
   });
-  const otherSettings = Object.keys(config.data ?? {}).filter((name) => name !== "compatibilityLevel");
+  const config = save.preview?.config;
+  const current = config === undefined ? null : (config.compatibilityLevel ?? inherited);
+  const level = picked ?? current;
+  const otherSettings = Object.keys(config ?? {}).filter((name) => name !== "compatibilityLevel");
   const inheritHelp =
     otherSettings.length === 0
       ? "The subject follows the registry's default."
@@ -56,23 +64,27 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
           : "Applies to new versions. Existing versions are not checked again."
       }
       testId="compatibility-dialog"
+      action={save}
       footer={
         <CancelOrConfirm
           onCancel={onClose}
-          disabledReason={level === current ? "Select a different level." : save.isPending ? "Saving." : null}
-          onClick={() => save.mutate()}
+          disabledReason={save.blockedReason ?? (level === current ? "Select a different level." : null)}
+          onClick={() => save.run()}
           data-testid="compatibility-save"
         >
           Save
         </CancelOrConfirm>
       }
     >
-      {level === null ? (
-        <p role="status" className="text-sm text-ink-2">
-          {config.isError ? explain(config.error).text : "Loading the current level."}
-        </p>
+      {level === null || current === null ? (
+        save.previewError === null && (
+          <p role="status" className="text-sm text-ink-2">
+            Loading the current level.
+          </p>
+        )
       ) : (
         <>
+          <ChangedMeanwhile settings={{ "the level": current }} />
           <SelectField
             label="Level"
             help={levels.get(level) ?? inheritHelp}
@@ -83,7 +95,7 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
           >
             {subject !== null && <option value={inherited}>Registry default</option>}
           </SelectField>
-          {level !== current && <CommandLine command={curl(request)} />}
+          {level !== current && <CommandLine command={curl(requestFor(level))} />}
         </>
       )}
     </Dialog>

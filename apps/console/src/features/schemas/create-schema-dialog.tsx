@@ -2,18 +2,13 @@ import { useNavigate } from "@tanstack/react-router";
 import { useState } from "react";
 import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
-import { explain } from "../../rest/problem-error.ts";
-import {
-  registerPath,
-  registerSchema,
-  type SchemaReference,
-  type SchemaType,
-  type SchemaVersion,
-} from "../../rest/schemas.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { registerPath, type SchemaReference, type SchemaType, type SchemaVersion } from "../../rest/schemas.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField, TextareaField } from "../../ui/field.tsx";
+import { useName } from "../../ui/use-name.ts";
+import { pathNameError } from "../../url/path-name.ts";
 import { ReferenceFields } from "./reference-fields.tsx";
 import { typeLabels } from "./schema-labels.ts";
 
@@ -32,23 +27,28 @@ const formats: Readonly<Record<SchemaType, { readonly example: string; readonly 
 /** Registers the first version of a new subject. `subjects` are the existing ones, each with its latest version. */
 export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly SchemaVersion[]; onClose: () => void }) {
   const navigate = useNavigate({ from: "/c/$id" });
-  const [typedSubject, setTypedSubject] = useState("");
+  const [subject, subjectInput] = useName();
   const [schemaType, setSchemaType] = useState<SchemaType>("AVRO");
   // Null until the user edits the text, so that changing the format replaces only an untouched example.
   const [draft, setDraft] = useState<string | null>(null);
   const [references, setReferences] = useState<readonly SchemaReference[]>([]);
-  const subject = typedSubject.trim();
   const schema = draft ?? formats[schemaType].example;
   const body = { schema, schemaType, ...(references.length > 0 && { references }) };
-  const create = useDialogMutation({
+  const create = useAction({
+    id: "schema.create",
     refresh: ["schemas"],
-    request: () => registerSchema(subject, body),
+    request: (http) => http.json<{ id: number }>("POST", registerPath(subject), { json: body, ifNoneMatch: "*" }),
     done: (registered) => `Registered ${subject} with schema ID ${registered.id}`,
     onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { subject } }),
+    fields: { "/subject": subject, "/schema": JSON.stringify(body) },
+    fieldOf: ({ status, detail }) => {
+      if (status === 412 || detail.includes("is not a valid name")) return "/subject";
+      return status === 422 ? "/schema" : null;
+    },
     showsErrorInline: true,
   });
   const subjectError = subjectProblem(subject, subjects);
-  const blocked = subject === "" ? "Enter a subject." : (subjectError ?? (create.isPending ? "Registering." : null));
+  const blocked = subject === "" ? "Enter a subject." : subjectError;
   return (
     <FormDialog
       onClose={onClose}
@@ -61,17 +61,17 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
         disabledReason: blocked,
         "data-testid": "schema-create-confirm",
       }}
-      onSubmit={() => create.mutate()}
+      action={create}
+      onSubmit={() => create.run()}
     >
       <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">
         <InputField
           label="Subject"
           help="Serializers look for TOPIC-value and TOPIC-key by default."
-          error={subjectError}
+          error={subjectError ?? create.fieldError("/subject")}
           autoFocus
           placeholder="orders-value"
-          value={typedSubject}
-          onValue={setTypedSubject}
+          {...subjectInput}
           data-testid="schema-create-subject"
         />
         <SelectField
@@ -80,7 +80,6 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
           onValue={(value) => {
             setSchemaType(value as SchemaType);
             setReferences([]);
-            create.reset();
           }}
           data-testid="schema-create-type"
           options={Object.entries(typeLabels)}
@@ -88,23 +87,17 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
       </div>
       <TextareaField
         label="Schema"
-        error={create.isError ? explain(create.error).text : null}
+        error={create.fieldError("/schema")}
         rows={12}
         value={schema}
-        onValue={(value) => {
-          setDraft(value);
-          create.reset();
-        }}
+        onValue={setDraft}
         data-testid="schema-create-text"
       />
       <ReferenceFields
         references={references}
         subjects={subjects.filter((one) => (one.schemaType ?? "AVRO") === schemaType)}
         nameLabel={formats[schemaType].referenceName}
-        onChange={(changed) => {
-          setReferences(changed);
-          create.reset();
-        }}
+        onChange={setReferences}
       />
       <CommandLine command={curl({ method: "POST", path: registerPath(subject || "SUBJECT"), json: body })} />
     </FormDialog>
@@ -112,7 +105,6 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
 }
 
 function subjectProblem(name: string, subjects: readonly SchemaVersion[]): string | null {
-  // Browsers resolve these as path segments, even when they are percent-encoded.
-  if (name === "." || name === "..") return `"${name}" cannot be part of a URL. Choose another name.`;
-  return subjects.some(({ subject }) => subject === name) ? `${name} exists. Open it to add a version.` : null;
+  if (subjects.some(({ subject }) => subject === name)) return `${name} exists. Open it to add a version.`;
+  return pathNameError(name, Infinity);
 }

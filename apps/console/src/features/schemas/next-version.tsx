@@ -1,10 +1,11 @@
-import { useMutation } from "@tanstack/react-query";
-import { useEffect, useState } from "react";
+import { useState } from "react";
+import { toast } from "sonner";
 import { onSubject } from "../../access/permission.ts";
 import { curl } from "../../rest/curl.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { checkSchema, registerPath, registerSchema, type SchemaVersion } from "../../rest/schemas.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { checkSchema, readVersions, registerPath, type SchemaVersion } from "../../rest/schemas.ts";
+import { readUnchanged } from "../../rest/subject-admin.ts";
+import { useAction } from "../../rest/use-action.ts";
+import { ActionNotices } from "../../ui/action-notices.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { TextareaField } from "../../ui/field.tsx";
@@ -12,21 +13,47 @@ import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { schemaText } from "./schema-labels.ts";
 
+/** A check parses and compares whole schemas. */
+const CHECK_INTERVAL_MS = 3_000;
+
 /** A draft of the next version: checked for compatibility before it is registered. */
 export function NextVersion({ latest, level }: { latest: SchemaVersion; level: string }) {
-  const [draft, setDraft] = useState(() => schemaText(latest));
+  // Null until the user edits the text. A draft outlasts a version that someone else registers.
+  const [edited, setEdited] = useState<string | null>(null);
+  const draft = edited ?? schemaText(latest);
   const { subject, schemaType, references } = latest;
   const body = { schema: draft, ...(schemaType && { schemaType }), ...(references && { references }) };
-  const check = useMutation({ mutationFn: () => checkSchema(subject, body) });
-  // A result holds only for the level that it was checked at.
-  const { reset } = check;
-  useEffect(() => reset(), [level, reset]);
-  const register = useDialogMutation({
+  // A result holds only for the text and the level that were checked.
+  const [checked, setChecked] = useState<readonly [draft: string, level: string] | null>(null);
+  const isChecked = checked?.[0] === draft && checked[1] === level;
+  const register = useAction({
+    id: "schema.register",
+    preview: {
+      key: isChecked ? [subject, body, level] : null,
+      read: async (signal) => ({
+        unchanged: await readUnchanged(subject, signal),
+        versions: await readVersions(subject, signal),
+        check: await checkSchema(subject, body),
+      }),
+      intervalMs: CHECK_INTERVAL_MS,
+    },
     refresh: ["schemas"],
-    request: () => registerSchema(subject, body),
-    done: ({ id }) => `Registered with schema ID ${id}`,
-    onDone: () => check.reset(),
+    async request(http, confirmed) {
+      const { id } = await http.json<{ id: number }>("POST", registerPath(subject), {
+        json: body,
+        ...confirmed.unchanged,
+      });
+      // For a schema that the subject already has, the registry returns its id and changes nothing.
+      return { id, existing: confirmed.versions.find((version) => version.id === id) };
+    },
+    done: ({ id, existing }) => (existing ? null : `Registered with schema ID ${id}`),
+    onDone({ existing }) {
+      if (existing) toast.warning(`Nothing was registered: this schema is already version ${existing.version}`);
+      else setEdited(null);
+      setChecked(null);
+    },
   });
+  const check = register.preview?.check;
   const isUnchanged = draft.trim() === schemaText(latest).trim();
   const unchanged = isUnchanged ? `The schema is the same as version ${latest.version}.` : null;
   return (
@@ -37,18 +64,11 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
           help="Edit the schema, then check its compatibility with the registered versions."
           rows={Math.min(20, Math.max(6, draft.split("\n").length))}
           value={draft}
-          onValue={(value) => {
-            setDraft(value);
-            check.reset();
-          }}
+          onValue={setEdited}
           data-testid="schema-draft"
         />
         <div className="flex flex-wrap items-center gap-2">
-          <Button
-            disabledReason={unchanged ?? (check.isPending ? "Checking." : null)}
-            onClick={() => check.mutate()}
-            data-testid="schema-check"
-          >
+          <Button disabledReason={unchanged} onClick={() => setChecked([draft, level])} data-testid="schema-check">
             Check
           </Button>
           <Button
@@ -56,28 +76,30 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
             tone="primary"
             disabledReason={
               unchanged ??
-              (check.data === undefined
-                ? "Check compatibility first."
-                : check.data.is_compatible
-                  ? null
-                  : "The schema is incompatible.")
+              (isChecked ? register.blockedReason : "Check compatibility first.") ??
+              (check?.is_compatible ? null : "The schema is incompatible.")
             }
-            onClick={() => register.mutate()}
+            onClick={() => register.run()}
             requires={onSubject("WRITE", subject)}
             data-testid="schema-register"
           >
             Register
           </Button>
           <span role="status" data-testid="schema-verdict">
-            {check.data !== undefined && (
-              <Status tone={check.data.is_compatible ? "good" : "bad"}>
-                {check.data.is_compatible ? "Compatible" : "Incompatible"}
+            {check !== undefined && (
+              <Status tone={check.is_compatible ? "good" : "bad"}>
+                {check.is_compatible ? "Compatible" : "Incompatible"}
               </Status>
             )}
           </span>
+          {register.preview && (
+            <span className="text-xs text-ink-3">
+              The latest version is {register.preview.versions.at(-1)?.version ?? "deleted"}.
+            </span>
+          )}
         </div>
-        {check.isError && <Reasons reasons={[explain(check.error).text]} />}
-        {check.data !== undefined && <Reasons reasons={check.data.messages} />}
+        {check !== undefined && <Reasons reasons={check.messages} />}
+        <ActionNotices action={register} />
         <CommandLine command={curl({ method: "POST", path: registerPath(subject), json: body })} />
       </div>
     </Panel>

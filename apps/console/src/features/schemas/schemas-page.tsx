@@ -35,10 +35,10 @@ export function SchemasPage() {
   const [dialog, setDialog] = useState<"create" | "compatibility" | null>(null);
   const isRestricted = useIsRestricted();
   const closeDialog = () => setDialog(null);
-  const wanted = useDeferredValue(search["q"] ?? "");
+  const wanted = useDeferredValue((search["q"] ?? "").trim().toLowerCase());
   const all = useMemo(() => read.data ?? [], [read.data]);
   const rows = useMemo(
-    () => new Map(all.filter(({ subject }) => subject.includes(wanted)).map((row) => [row.subject, row])),
+    () => new Map(all.filter(({ subject }) => subject.toLowerCase().includes(wanted)).map((row) => [row.subject, row])),
     [all, wanted],
   );
   return (

@@ -26,6 +26,7 @@ const showSubject = (query = "", http = {}) =>
       ],
       [`GET ${REGISTRY}/config/orders-value?defaultToGlobal=true`]: { compatibilityLevel: "FULL" },
       [`GET ${REGISTRY}/config/orders-value`]: failure(404, "none"),
+      [`GET ${REGISTRY}/subjects/orders-value/versions`]: [-1, 2, 3, 5],
       ...http,
     },
   });
@@ -71,7 +72,9 @@ test("a version is registered only after a check of the same text, with the late
     unchecked,
     null,
   ]);
+  page.respond({ [`POST ${REGISTRY}/subjects/orders-value/versions`]: { id: 43 } });
   await page.click("schema-register");
+  expect(page.toasts).toEqual(["Nothing was registered: this schema is already version 3"]);
   expect(page.writes.at(-1)).toEqual([
     `POST ${REGISTRY}/subjects/orders-value/versions`,
     { schema: "good", schemaType: "PROTOBUF", references },
@@ -85,6 +88,7 @@ test("a level is set on the subject, and a permanent deletion follows a soft one
   expect(page.value("compatibility-level")).toBe("inherited");
   await page.fill("compatibility-level", "NONE");
   for (const step of ["compatibility-save", "schema-delete", "schema-delete-permanent"]) await page.click(step);
+  expect(page.text("schema-delete-effect")).toBe("Deletes versions 1, 2, 3, 5.");
   await page.fill("schema-delete-version", "3");
   await page.fill("schema-delete-typed", "orders-value");
   await page.click("schema-delete-confirm");
@@ -103,7 +107,7 @@ test("a new schema references the latest versions of subjects in its own format"
     version("time", 2),
   ];
   const page = await show(h(SchemasPage), {
-    url: "/schemas?q=e",
+    url: "/schemas?q=E",
     http: { [`GET ${REGISTRY}/schemas?latestOnly=true`]: subjects },
   });
   expect(page.table("schema-table").slice(1, 3)).toEqual([

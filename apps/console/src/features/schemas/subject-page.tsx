@@ -59,13 +59,7 @@ export function SubjectPage() {
   return (
     <Page documentTitle={subject} title={title} actions={latest && actions}>
       {dialog === "compatibility" && <CompatibilityDialog subject={subject} onClose={closeDialog} />}
-      {dialog === "delete" && (
-        <DeleteSchemaDialog
-          subject={subject}
-          versions={versions.data?.map(({ version }) => version) ?? []}
-          onClose={closeDialog}
-        />
-      )}
+      {dialog === "delete" && <DeleteSchemaDialog subject={subject} onClose={closeDialog} />}
       {latest === undefined ? (
         <Panel>
           <EmptyState
@@ -100,7 +94,7 @@ export function SubjectPage() {
             </dl>
           </Panel>
           <Versions versions={versions.data!} />
-          <NextVersion key={latest.id} latest={latest} level={level.data ?? ""} />
+          <NextVersion key={subject} latest={latest} level={level.data ?? ""} />
         </>
       )}
     </Page>

@@ -5,18 +5,17 @@ import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { userPrincipal } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { oneOf } from "../../url/search.ts";
 import { aclRowText } from "./acl-text.ts";
 import { GrantFields } from "./grant-fields.tsx";
 import { blankGrantForm, grantFormError, grantsOf } from "./grant-form.ts";
 import { RuleList } from "./rule-list.tsx";
-import { addAclsRequest, deleteAclRequest, SECURITY_QUERIES, send } from "./security-http.ts";
+import { addAclsRequest, deleteAclRequest, SECURITY_QUERIES, send, useUsers } from "./security-http.ts";
 import { UserInput } from "./user-input.tsx";
 
 /** Builds ACLs for one user from a shortcut or from single operations. */
@@ -31,6 +30,11 @@ export function AddAclsDialog({ initialUser, onClose }: { initialUser: string; o
     permission: isCustom ? chosenPermission : "ALLOW",
     host: host.trim() || "*",
   };
+  const users = useUsers().data?.data;
+  const isMissing =
+    user.trim() !== "" &&
+    common.principal !== "User:*" &&
+    users?.every(({ principal }) => principal !== common.principal);
   const blocked = user.trim() === "" ? "Enter a user." : grantFormError(form);
   const acls = blocked === null ? grantsOf(form).map((grant) => ({ ...common, ...grant })) : [];
   return (
@@ -42,6 +46,12 @@ export function AddAclsDialog({ initialUser, onClose }: { initialUser: string; o
         onChange={(event) => setUser(event.target.value)}
         data-testid="add-acls-user"
       />
+      {isMissing && (
+        <Notice tone="warn" testId="add-acls-missing-user">
+          {common.principal} does not exist. Check the spelling: the ACLs apply once you create this user, or if SSO or
+          a certificate gives exactly this name.
+        </Notice>
+      )}
       <GrantFields form={form} onChange={setForm} />
       <div className="grid gap-4 sm:grid-cols-[1fr_9rem]">
         <InputField
@@ -76,9 +86,10 @@ interface ConfirmAclsProps {
 /** Shows exactly which ACLs will be added, and adds them. */
 export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: ConfirmAclsProps) {
   const request = addAclsRequest(acls);
-  const add = useDialogMutation({
+  const add = useAction({
+    id: "acl.add",
     refresh: SECURITY_QUERIES,
-    request: () => send<AclsReply>(request),
+    request: (http) => send<AclsReply>(http, request),
     done: () => `Added ${plural(acls.length, "ACL")}`,
     onDone: onClose,
     showsErrorInline: true,
@@ -93,10 +104,11 @@ export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: C
         children: acls.length === 0 ? "Add" : `Add ${plural(acls.length, "ACL")}`,
         mutates: true,
         requires: ADMINISTRATOR,
-        disabledReason: blocked ?? (add.isPending ? "Saving." : null),
+        disabledReason: blocked,
         "data-testid": "add-acls-confirm",
       }}
-      onSubmit={() => add.mutate()}
+      action={add}
+      onSubmit={() => add.run()}
     >
       {children}
       <RuleList label="ACLs to add" rules={acls.map(aclRowText)} testId="add-acls-preview" />
@@ -108,7 +120,6 @@ export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: C
       {acls.some(({ resource_name }) => resource_name === "*") && children === undefined && (
         <Notice tone="warn">The name * matches every resource of this type.</Notice>
       )}
-      <FormError error={add.error} />
       {acls.length > 0 && <CommandLine command={curl(request)} />}
     </FormDialog>
   );
@@ -120,9 +131,10 @@ function makesAdministrator({ permission, resource_type, operation }: AclRow): b
 
 export function DeleteAclDialog({ acl, onClose }: { acl: AclRow; onClose: () => void }) {
   const request = deleteAclRequest(acl);
-  const remove = useDialogMutation({
+  const remove = useAction({
+    id: "acl.delete",
     refresh: SECURITY_QUERIES,
-    request: () => send<AclsReply>(request),
+    request: (http) => send<AclsReply>(http, request),
     done: ({ acls }) => (acls.length === 0 ? "The ACL was already deleted" : "ACL deleted"),
     onDone: onClose,
     showsErrorInline: true,
@@ -140,13 +152,12 @@ export function DeleteAclDialog({ acl, onClose }: { acl: AclRow; onClose: () => 
       submit={{
         children: "Delete ACL",
         tone: "danger",
-        disabledReason: remove.isPending ? "Deleting." : null,
         "data-testid": "delete-acl-confirm",
       }}
-      onSubmit={() => remove.mutate()}
+      action={remove}
+      onSubmit={() => remove.run()}
     >
       <RuleList label="ACL to delete" rules={[aclRowText(acl)]} testId="delete-acl-preview" />
-      <FormError error={remove.error} />
       <CommandLine command={curl(request)} />
     </FormDialog>
   );

@@ -1,8 +1,10 @@
 /** The requests of the Security section. All of its queries are under the key "security". */
 import { useQuery } from "@tanstack/react-query";
 import type { AclRow, UserRow } from "@vitrine/api";
+import type { HttpClient } from "@vitrine/live-client";
 import type { CurlRequest } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
+import { readTagged, type Unchanged } from "../../rest/read-tagged.ts";
 
 export const SECURITY_QUERIES = ["security"] as const;
 
@@ -41,13 +43,22 @@ export function useUsers() {
 }
 
 /** Sends the request that a dialog shows as a curl command. */
-export function send<Reply>({ method, path, json, headers }: CurlRequest): Promise<Reply> {
+export function send<Reply>(
+  client: HttpClient,
+  { method, path, json, headers }: CurlRequest,
+  unchanged?: Unchanged,
+): Promise<Reply> {
   const ifNoneMatch = headers?.["If-None-Match"];
-  return http.json(method, path, { json, ...(ifNoneMatch !== undefined && { ifNoneMatch }) });
+  return client.json(method, path, { json, ...unchanged, ...(ifNoneMatch !== undefined && { ifNoneMatch }) });
 }
 
 export function userPath(name: string): string {
   return `/users/${encodeURIComponent(name)}`;
+}
+
+/** The preview of a change to an existing user. */
+export function userPreview(name: string) {
+  return { key: [name], read: (signal: AbortSignal) => readTagged<UserRow>(userPath(name), signal) };
 }
 
 export function addAclsRequest(acls: readonly AclRow[]): CurlRequest {

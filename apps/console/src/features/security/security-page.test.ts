@@ -60,7 +60,9 @@ test("each dialog changes its own user, and only the field that it is about", as
     "PUT /users/bob": {},
     "PUT /users/carl": {},
     "PUT /users/dora": {},
-    "POST /users/bob/transfer": {},
+    "GET /users/bob": user("bob", 5, { role: "viewer" }),
+    "GET /users/carl": user("carl", 6, { disabled: true }),
+    "POST /users/bob/transfer": { queues: ["mail"], queries: [] },
   };
   const page = await showTab("", {
     ...http,
@@ -133,6 +135,17 @@ test("an ACL is deleted by all of its fields, and new ones are sent as they are 
   await page.fill("add-acls-permission", "DENY");
   await page.click("add-acls-confirm");
   expect(page.writes[1]).toEqual(["POST /acls", { acls: [denied] }]);
+});
+
+test("ACLs for a user who does not exist get a warning", async () => {
+  const page = await showTab("tab=acls", { ...acls, ...users });
+  await page.click("add-acls");
+  const warned = [];
+  for (const name of ["", "bob ", "User:carl", "*", "Bob"]) {
+    await page.fill("add-acls-user", name);
+    if (page.has("add-acls-missing-user")) warned.push(name);
+  }
+  expect(warned).toEqual(["Bob"]);
 });
 
 test("a user who may not list ACLs starts with their own, and a failed list says why", async () => {

@@ -2,12 +2,12 @@ import type { ApiTokenRow, CreatedApiToken } from "@vitrine/api";
 import { useState } from "react";
 import { useUser } from "../../access/use-access.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog, FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
+import { useName } from "../../ui/use-name.ts";
 import { parseInteger } from "../../url/search.ts";
 import { Choice } from "../../ui/choice.tsx";
 import { grantText } from "./acl-text.ts";
@@ -23,22 +23,23 @@ const MAX_DAYS = 3_650;
 export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
   const user = useUser();
   const maxDays = user?.api_token_max_days ?? MAX_DAYS;
-  const [name, setName] = useState("");
+  const [name, nameInput] = useName();
   const [daysText, setDaysText] = useState(String(Math.min(DEFAULT_DAYS, maxDays)));
   const [reach, setReach] = useState<"all" | "limited">("all");
   const [form, setForm] = useState(blankGrantForm);
   const days = parseInteger(daysText.trim(), { min: 1, max: maxDays });
   const scope = reach === "limited" ? grantsOf(form) : null;
-  const json = { name: name.trim(), expires_in_days: days ?? undefined, ...(scope !== null && { scope }) };
+  const json = { name, expires_in_days: days ?? undefined, ...(scope !== null && { scope }) };
   const request = { method: "POST", path: "/tokens", json };
-  const create = useDialogMutation({
+  const create = useAction({
+    id: "token.create",
     refresh: SECURITY_QUERIES,
-    request: () => send<CreatedApiToken>(request),
+    request: (http) => send<CreatedApiToken>(http, request),
     done: (token) => `Created token ${token.name}`,
-    onDone: () => undefined,
+    fields: { "/name": name, "/expires_in_days": days },
     showsErrorInline: true,
   });
-  if (create.data !== undefined) return <TokenSecret token={create.data} onClose={onClose} />;
+  if (create.result !== undefined) return <TokenSecret token={create.result} onClose={onClose} />;
   const daysError = days === null ? `Enter a number from 1 to ${maxDays}.` : null;
   const blocked = json.name === "" ? "Enter a name." : (daysError ?? (scope === null ? null : grantFormError(form)));
   return (
@@ -49,10 +50,11 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
       testId="create-token-dialog"
       submit={{
         children: "Create",
-        disabledReason: blocked ?? (create.isPending ? "Saving." : null),
+        disabledReason: blocked,
         "data-testid": "create-token-confirm",
       }}
-      onSubmit={() => create.mutate()}
+      action={create}
+      onSubmit={() => create.run()}
     >
       <div className="grid gap-4 sm:grid-cols-[1fr_9rem]">
         <InputField
@@ -60,13 +62,13 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
           help="A label, such as the program that uses it."
           autoFocus
           maxLength={100}
-          value={name}
-          onValue={setName}
+          error={create.fieldError("/name")}
+          {...nameInput}
           data-testid="token-name"
         />
         <InputField
           label="Expires in (days)"
-          error={daysError}
+          error={daysError ?? create.fieldError("/expires_in_days")}
           inputMode="numeric"
           value={daysText}
           onValue={setDaysText}
@@ -89,7 +91,6 @@ export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
           <RuleList label="The token is limited to" rules={scope.map(grantText)} testId="token-scope" />
         </>
       )}
-      <FormError error={create.error} />
       {blocked === null && user?.has_password && <CommandLine command={curl(request)} />}
     </FormDialog>
   );
@@ -119,9 +120,10 @@ function TokenSecret({ token, onClose }: { token: CreatedApiToken; onClose: () =
 
 export function RevokeTokenDialog({ token, onClose }: { token: ApiTokenRow; onClose: () => void }) {
   const request = { method: "DELETE", path: `/tokens/${encodeURIComponent(token.id)}` };
-  const revoke = useDialogMutation({
+  const revoke = useAction({
+    id: "token.revoke",
     refresh: SECURITY_QUERIES,
-    request: () => send(request),
+    request: (http) => send(http, request),
     done: () => `Revoked token ${token.name}`,
     onDone: onClose,
     showsErrorInline: true,
@@ -135,12 +137,11 @@ export function RevokeTokenDialog({ token, onClose }: { token: ApiTokenRow; onCl
       submit={{
         children: "Revoke",
         tone: "danger",
-        disabledReason: revoke.isPending ? "Revoking." : null,
         "data-testid": "revoke-token-confirm",
       }}
-      onSubmit={() => revoke.mutate()}
+      action={revoke}
+      onSubmit={() => revoke.run()}
     >
-      <FormError error={revoke.error} />
       <CommandLine command={curl(request)} />
     </FormDialog>
   );

@@ -5,18 +5,21 @@ import { useUser } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
+import { ChangedMeanwhile } from "../../ui/changed-meanwhile.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
-import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
+import { pathNameError } from "../../url/path-name.ts";
 import { generatePassword, passwordError } from "../account/password.ts";
 import { Choice } from "../../ui/choice.tsx";
-import { SECURITY_QUERIES, send, userPath } from "./security-http.ts";
-import { Dependents, useDependents } from "./user-dependents.tsx";
+import { SECURITY_QUERIES, send, userPath, userPreview } from "./security-http.ts";
+import { Dependents, useTransfer } from "./user-dependents.tsx";
 import { PasswordField, RoleField } from "./user-fields.tsx";
+
+const NAME_LENGTH_MAX = 255;
 
 interface UserDialogProps {
   user: UserRow;
@@ -29,12 +32,9 @@ export function CreateUserDialog({ users, onClose }: { users: readonly UserRow[]
   const [password, setPassword] = useState(generatePassword);
   const [role, setRole] = useState<Role | null>("viewer");
   const name = userName(typed.trim());
-  const nameError =
-    name === "*"
-      ? "* stands for all users in ACLs. Choose another name."
-      : users.some((user) => user.name === name)
-        ? `User ${name} already exists.`
-        : null;
+  const nameError = users.some((user) => user.name === name)
+    ? `User ${name} already exists.`
+    : checkName(name, method === "password");
   const noAccount = role === null ? "Select a role: a user without a password exists only through ACLs." : null;
   const methodError = method === "password" ? passwordError(password) : noAccount;
   return (
@@ -44,35 +44,45 @@ export function CreateUserDialog({ users, onClose }: { users: readonly UserRow[]
       confirm="Create"
       done={`Created user ${name}`}
       name={name}
-      isNew
+      expects="none"
       body={{ ...(method === "password" && { password }), ...(role !== null && { role }) }}
       blocked={name === "" ? "Enter a name." : (nameError ?? methodError)}
       onClose={onClose}
     >
-      <InputField
-        label="Name"
-        error={nameError}
-        help={method === "external" ? "Exactly as in the identity provider's token or the certificate." : undefined}
-        autoFocus
-        autoCapitalize="none"
-        value={typed}
-        onValue={setTyped}
-        data-testid="user-name"
-      />
-      <Choice
-        label="Authentication"
-        name="authentication"
-        value={method}
-        options={[
-          ["password", "Password"],
-          ["external", "SSO or client certificate"],
-        ]}
-        onChange={setMethod}
-      />
-      {method === "password" && <PasswordField password={password} onChange={setPassword} />}
-      <RoleField role={role} onChange={setRole} />
+      {({ nameError: rejected }) => (
+        <>
+          <InputField
+            label="Name"
+            error={nameError ?? rejected}
+            help={method === "external" ? "Exactly as in the identity provider's token or the certificate." : undefined}
+            autoFocus
+            autoCapitalize="none"
+            value={typed}
+            onValue={setTyped}
+            data-testid="user-name"
+          />
+          <Choice
+            label="Authentication"
+            name="authentication"
+            value={method}
+            options={[
+              ["password", "Password"],
+              ["external", "SSO or client certificate"],
+            ]}
+            onChange={setMethod}
+          />
+          {method === "password" && <PasswordField password={password} onChange={setPassword} />}
+          <RoleField role={role} onChange={setRole} />
+        </>
+      )}
     </PutUserDialog>
   );
+}
+
+function checkName(name: string, hasPassword: boolean): string | null {
+  if (name === "*") return "* stands for all users in ACLs. Choose another name.";
+  if (hasPassword && name.includes(":")) return "HTTP Basic authentication cannot send a name with a colon.";
+  return pathNameError(name, NAME_LENGTH_MAX);
 }
 
 export function ChangeRoleDialog({ user, onClose }: UserDialogProps) {
@@ -121,28 +131,42 @@ interface PutUserProps {
   confirm: string;
   done: string;
   name: string;
-  /** The server then rejects a name that was taken in the meantime, instead of changing that user. */
-  isNew?: boolean;
+  /** Whether the user must exist as previewed, or must not exist. PUT alone would create or change any. */
+  expects?: "unchanged" | "none" | "any";
   body: PutUserBody;
   blocked: string | null;
-  children: ReactNode;
+  children: ReactNode | ((rejection: { nameError: string | null }) => ReactNode);
   onClose: () => void;
 }
 
-function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, children, ...dialog }: PutUserProps) {
+function PutUserDialog({
+  confirm,
+  done,
+  name,
+  expects = "unchanged",
+  body,
+  blocked,
+  children,
+  ...dialog
+}: PutUserProps) {
   const request = {
     method: "PUT",
     path: userPath(name || "NAME"),
     json: body,
-    headers: isNew ? { "If-None-Match": "*" } : {},
+    headers: expects === "none" ? { "If-None-Match": "*" } : {},
   };
-  const save = useDialogMutation({
+  const save = useAction({
+    id: expects === "none" ? "user.create" : "user.change",
+    ...(expects === "unchanged" && { preview: userPreview(name) }),
     refresh: SECURITY_QUERIES,
-    request: () => send<UserRow>(request),
+    request: (http, confirmed) => send<UserRow>(http, request, expects === "unchanged" ? confirmed.unchanged : {}),
     done: () => done,
     onDone: dialog.onClose,
+    fields: { "/name": name },
+    fieldOf: ({ type }) => (expects === "none" && /\/(user-exists|invalid-user)$/.test(type) ? "/name" : null),
     showsErrorInline: true,
   });
+  const user = save.preview?.data;
   const withoutSecret = { ...body, ...(body.password !== undefined && { password: "NEW_PASSWORD" }) };
   return (
     <FormDialog
@@ -150,13 +174,18 @@ function PutUserDialog({ confirm, done, name, isNew = false, body, blocked, chil
       testId="user-dialog"
       submit={{
         children: confirm,
-        disabledReason: blocked ?? (save.isPending ? "Saving." : null),
+        disabledReason: blocked,
         "data-testid": "user-confirm",
       }}
-      onSubmit={() => save.mutate()}
+      action={save}
+      onSubmit={() => save.run()}
     >
-      {children}
-      <FormError error={save.error} />
+      {user && (
+        <ChangedMeanwhile
+          settings={{ "the role": user.role ?? "none", "the user": user.disabled ? "disabled" : "enabled" }}
+        />
+      )}
+      {typeof children === "function" ? children({ nameError: save.fieldError("/name") }) : children}
       <CommandLine command={curl({ ...request, json: withoutSecret })} />
     </FormDialog>
   );
@@ -172,6 +201,7 @@ export function UserStatusDialog({
   onClose: () => void;
 }) {
   const verb = disabled ? "Enable" : "Disable";
+  const dependents = useTransfer(name);
   return (
     <PutUserDialog
       title={`${verb} user ${name}`}
@@ -183,6 +213,7 @@ export function UserStatusDialog({
       confirm={`${verb} user`}
       done={`${verb}d user ${name}`}
       name={name}
+      expects={isUnlisted ? "any" : "unchanged"}
       body={{ disabled: !disabled }}
       blocked={null}
       onClose={onClose}
@@ -193,21 +224,25 @@ export function UserStatusDialog({
           certificate.
         </Notice>
       )}
-      <Dependents name={name} />
+      <Dependents {...dependents} />
     </PutUserDialog>
   );
 }
 
-export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
-  const request = { method: "DELETE", path: userPath(user.name) };
-  const remove = useDialogMutation({
+export function DeleteUserDialog({ user: listed, onClose }: UserDialogProps) {
+  const request = { method: "DELETE", path: userPath(listed.name) };
+  const remove = useAction({
+    id: "user.delete",
+    preview: userPreview(listed.name),
     refresh: SECURITY_QUERIES,
-    request: () => send(request),
-    done: () => `Deleted user ${user.name}`,
+    request: (http, { unchanged }) => send(http, request, unchanged),
+    done: () => `Deleted user ${listed.name}`,
     onDone: onClose,
     showsErrorInline: true,
   });
-  const dependents = useDependents(user.name);
+  const user = remove.preview?.data ?? listed;
+  const dependents = useTransfer(user.name);
+  const isChecking = dependents.transfer.preview === undefined && dependents.transfer.previewError === null;
   const acls = plural(user.acl_count, "ACL");
   return (
     <TypedConfirmDialog
@@ -220,14 +255,13 @@ export function DeleteUserDialog({ user, onClose }: UserDialogProps) {
           : `Deletes ${acls} and all API tokens of this user. Except on an attached cluster, SSO and certificate logins with this name end until you create it again.`
       }
       confirm="Delete user"
-      mutation={remove}
-      blocked={dependents.isPending ? "Checking what depends on this user." : null}
+      action={remove}
+      blocked={isChecking ? "Checking what depends on this user." : null}
       command={curl(request)}
       testId="delete-user"
       onClose={onClose}
     >
-      <Dependents name={user.name} />
-      <FormError error={remove.error} />
+      <Dependents {...dependents} />
     </TypedConfirmDialog>
   );
 }

@@ -94,3 +94,8 @@ function largestBars(points: readonly ChartPoint[]): ChartPoint[] {
     .map(({ point }) => point)
     .sort((a, b) => compareLabels(String(a.x), String(b.x)));
 }
+
+/** The label of a point in time. A DATE belongs to no time zone, and is drawn at its midnight in UTC. */
+export function timeLabel({ type }: SqlColumn, timeMs: number, formatTime: (timeMs: number) => string): string {
+  return type === "DATE" ? new Date(timeMs).toISOString().split("T")[0]! : formatTime(timeMs);
+}

@@ -3,6 +3,7 @@ import { CircleX, Lightbulb, Play, Square } from "lucide-react";
 import { useCallback, useEffect, useRef, useState } from "react";
 import { useStore } from "zustand";
 import { curl } from "../../rest/curl.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { Select } from "../../ui/field.tsx";
@@ -15,14 +16,14 @@ import { ResultsPanel } from "./results-panel.tsx";
 import { ScriptRunner } from "./script-runner.ts";
 import { rerunText } from "./script-text.ts";
 import { type EditorHandle, SqlEditor } from "./sql-editor.tsx";
-import { topicColumnsQuery, useScriptErrors } from "./sql-http.ts";
+import { fromQuery, type StartOffset, topicColumnsQuery, useScriptErrors } from "./sql-http.ts";
 import { Starters } from "./starters.tsx";
 import { useDraft } from "./use-draft.ts";
 
 const EMPTY_CATALOG: SqlCatalog = { sources: [], functions: [], queries: [] };
 const START_OFFSETS = [
-  ["latest", "Push from latest"],
-  ["earliest", "Push from earliest"],
+  ["latest", "Streams from latest"],
+  ["earliest", "Streams from earliest"],
 ] as const;
 const LISTED_ERRORS_MAX = 3;
 /** Node accepts 16 kB of request headers, including the URL. */
@@ -60,15 +61,20 @@ export function EditorTab({ catalog }: { catalog: SqlCatalog | undefined }) {
     editor.current?.load(sql);
     editor.current?.moveTo(sql.length);
   }, []);
+  const start = useAction({
+    id: "sql.run",
+    request: (_http, _preview, [sql, offset]: [string, StartOffset]) => runner.start(sql, offset),
+    done: () => null,
+  });
   const run = () => {
     const sql = editor.current?.textToRun() ?? "";
     if (sql.trim() === "") return;
     setShowsExamples(false);
-    runner.start(sql, from);
+    start.run([sql, from]);
   };
   const readFromBeginning = (sql: string) => {
     change({ from: "earliest" });
-    runner.start(rerunText(sql), "earliest");
+    start.run([rerunText(sql), "earliest"]);
   };
   const link = `${location.origin}${location.pathname}${stringifySearch({ sql: script, from: search["from"], view: search["view"] })}`;
 
@@ -89,7 +95,7 @@ export function EditorTab({ catalog }: { catalog: SqlCatalog | undefined }) {
               tone="primary"
               icon={<Play aria-hidden size={13} />}
               onClick={run}
-              disabledReason={script.trim() === "" ? "Type a statement first." : null}
+              disabledReason={script.trim() === "" ? "Type a statement first." : start.blockedReason}
               aria-keyshortcuts="Control+Enter Meta+Enter"
               title="Runs the selection, or the whole script"
               data-testid="sql-run"
@@ -136,7 +142,7 @@ export function EditorTab({ catalog }: { catalog: SqlCatalog | undefined }) {
                 text={async () =>
                   curl({
                     method: "POST",
-                    path: from === "earliest" ? "/sql?from=earliest" : "/sql",
+                    path: `/sql?${fromQuery(from)}`,
                     data: editor.current?.textToRun().trim() ?? "",
                     streams: true,
                   })

@@ -6,7 +6,7 @@ import { onTopic } from "../../access/permission.ts";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
+import { useAction } from "../../rest/use-action.ts";
 import { GroupLink } from "../../shell/links.tsx";
 import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -80,8 +80,9 @@ export function QueriesTab({ catalog }: { catalog: SqlCatalog }) {
     () => new Map(catalog.queries.filter(({ sink }) => sink !== null).map((query) => [query.id, query])),
     [catalog.queries],
   );
-  const selected = rows.get(search["query"] ?? "") ?? [...rows.values()][0];
-  if (selected === undefined)
+  const wanted = search["query"];
+  const selected = wanted === undefined ? [...rows.values()][0] : rows.get(wanted);
+  if (rows.size === 0 && wanted === undefined)
     return (
       <Panel flush>
         <EmptyState
@@ -103,36 +104,55 @@ export function QueriesTab({ catalog }: { catalog: SqlCatalog }) {
           columns={columns}
           rows={rows}
           height="16rem"
-          selected={selected.id}
+          empty="No persistent queries."
+          selected={selected?.id ?? null}
           rowTestId={(id) => `sql-query-${id}`}
           onActivate={(query) => change({ query })}
         />
       </Panel>
-      <QueryDetail
-        key={selected.id}
-        query={selected}
-        sinkTopic={catalog.sources.find(({ name }) => name === selected.sink)?.topic ?? null}
-      />
+      {selected === undefined ? (
+        <Panel flush>
+          <EmptyState icon={Workflow} title={`Query ${wanted} does not exist`} testId="sql-no-query">
+            It may have been terminated{isRestricted && ", or you may not see it"}.
+          </EmptyState>
+        </Panel>
+      ) : (
+        <QueryDetail
+          key={selected.id}
+          query={selected}
+          sinkTopic={catalog.sources.find(({ name }) => name === selected.sink)?.topic ?? null}
+          onTerminated={() => change({ query: undefined })}
+        />
+      )}
     </div>
   );
 }
 
-function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string | null }) {
+interface DetailProps {
+  query: SqlQuery;
+  sinkTopic: string | null;
+  onTerminated: () => void;
+}
+
+function QueryDetail({ query, sinkTopic, onTerminated }: DetailProps) {
   const [isTerminating, setIsTerminating] = useState(false);
   const isPaused = query.state === "PAUSED";
   const name = formatName(query.id);
-  const toggle = useDialogMutation({
+  const toggle = useAction({
+    id: "query.pause",
     refresh: CATALOG_KEY,
-    request: () =>
-      runStatement(`${isPaused ? "RESUME" : "PAUSE"} ${name};`).then(() => (isPaused ? "Resumed" : "Paused")),
-    done: (verb) => `${verb} query ${query.id}`,
-    onDone: () => {},
+    request: (http) => runStatement(http, `${isPaused ? "RESUME" : "PAUSE"} ${name};`),
+    done: () => `${isPaused ? "Resumed" : "Paused"} query ${query.id}`,
   });
-  const terminate = useDialogMutation({
+  const terminate = useAction({
+    id: "query.terminate",
     refresh: CATALOG_KEY,
-    request: () => runStatement(`TERMINATE ${name};`),
+    request: (http) => runStatement(http, `TERMINATE ${name};`),
     done: () => `Terminated query ${query.id}`,
-    onDone: () => setIsTerminating(false),
+    onDone() {
+      setIsTerminating(false);
+      onTerminated();
+    },
   });
   // Its creator and administrators need no further permission.
   const requires = query.may_control ? undefined : onTopic("DELETE", sinkTopic);
@@ -148,8 +168,8 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
             <Button
               {...control}
               icon={<ToggleIcon aria-hidden size={13} />}
-              disabledReason={toggle.isPending ? "The request is in progress." : null}
-              onClick={() => toggle.mutate()}
+              disabledReason={toggle.blockedReason}
+              onClick={() => toggle.run()}
               data-testid={isPaused ? "sql-resume" : "sql-pause"}
             >
               {isPaused ? "Resume" : "Pause"}
@@ -205,7 +225,7 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           title={`Terminate query ${query.id}`}
           description={`The query stops permanently and its state is deleted. ${query.sink} and its topic remain.`}
           confirm="Terminate query"
-          mutation={terminate}
+          action={terminate}
           command={curl({ method: "POST", path: "/sql", data: `TERMINATE ${name};` })}
           testId="sql-terminate"
           onClose={() => setIsTerminating(false)}

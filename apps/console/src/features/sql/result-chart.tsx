@@ -7,7 +7,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Select } from "../../ui/field.tsx";
 import type { SqlColumn } from "./catalog.ts";
 import { isNumeric } from "./cells.ts";
-import { type Axes, type ChartData, chartData, defaultAxes, keyColumns, SERIES_MAX } from "./chart-data.ts";
+import { type Axes, type ChartData, chartData, defaultAxes, keyColumns, SERIES_MAX, timeLabel } from "./chart-data.ts";
 import type { RowsSnapshot } from "./result-rows.ts";
 import { TOOLTIP_STYLE } from "../../ui/charts/tooltip-style.ts";
 
@@ -74,7 +74,7 @@ export default function ResultChart({ columns, rows, chosenAxes, onAxes }: Chart
       <p className="sr-only">
         A chart of {columns[axes.y]!.name} by {columns[axes.x]!.name}. The table view has its values.
       </p>
-      <Plot data={data} />
+      <Plot data={data} column={columns[axes.x]!} />
       {data.omissions.length > 0 && <p className="text-xs text-ink-3">{data.omissions.join(" ")}</p>}
     </div>
   );
@@ -134,7 +134,8 @@ function Legend({ data }: { data: ChartData }) {
   );
 }
 
-const Plot = memo(function Plot({ data: { isTimeSeries, series, points } }: { data: ChartData }) {
+const Plot = memo(function Plot({ data, column }: { data: ChartData; column: SqlColumn }) {
+  const { isTimeSeries, series, points } = data;
   const zone = usePreference("zone");
   const drawn = points.map((point) => ({
     ...point,
@@ -154,7 +155,9 @@ const Plot = memo(function Plot({ data: { isTimeSeries, series, points } }: { da
               padding: { left: 16, right: 24 },
               minTickGap: 32,
             })}
-            tickFormatter={(x: number | string) => (typeof x === "number" ? formatSecond(x, zone) : x.slice(0, 24))}
+            tickFormatter={(x: number | string) =>
+              typeof x === "number" ? timeLabel(column, x, (ms) => formatSecond(ms, zone)) : x.slice(0, 24)
+            }
             tick={TICK}
             stroke="var(--line-strong)"
             tickLine={false}
@@ -168,7 +171,7 @@ const Plot = memo(function Plot({ data: { isTimeSeries, series, points } }: { da
           />
           <Tooltip
             isAnimationActive={false}
-            labelFormatter={(x) => (typeof x === "number" ? formatDateTime(x, zone) : x)}
+            labelFormatter={(x) => (typeof x === "number" ? timeLabel(column, x, (ms) => formatDateTime(ms, zone)) : x)}
             formatter={(_, name, { payload }) =>
               (payload as (typeof drawn)[number]).texts[series.indexOf(String(name))]
             }

@@ -179,6 +179,8 @@ test("a query is controlled by its id, with DELETE on its own sink, and has rate
   await page.fill("sql-terminate-typed", "Q2");
   await page.click("sql-terminate-confirm");
   expect(page.writes.map(([, body]) => body)).toEqual([{ sql: "RESUME Q2;" }, { sql: "TERMINATE Q2;" }]);
+  const linked = await show(tab(metrics(1_000, 10)), { url: "/sql?query=Q3" });
+  expect([linked.lines("sql-no-query")[0], linked.has("sql-terminate")]).toEqual(["Query Q3 does not exist", false]);
 });
 
 test("the catalog lists each name under its kind, and writes statements for the entry that is open", async () => {

@@ -45,10 +45,16 @@ export class ScriptRunner {
   #execution: Execution | null = null;
   #nextId = 0;
 
-  start(sql: string, from: StartOffset): void {
+  /** Resolves when the statements have ended, while the rows of a query may still arrive. */
+  start(sql: string, from: StartOffset): Promise<void> {
     this.stop();
-    this.#execution = new Execution(this.#nextId++, sql, (run) => this.store.setState(run, true));
-    void this.#execution.read(from);
+    return new Promise((resolve) => {
+      this.#execution = new Execution(this.#nextId++, sql, (run) => {
+        this.store.setState(run, true);
+        if (run.phase !== "starting") resolve();
+      });
+      void this.#execution.read(from);
+    });
   }
 
   stop(): void {

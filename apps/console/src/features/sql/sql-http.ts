@@ -1,6 +1,6 @@
 /** Requests to the SQL service. The first one starts it, so only the SQL page and the demo may import this file. */
 import { queryOptions, useQuery } from "@tanstack/react-query";
-import { ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
+import { type HttpClient, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { useEffect, useState } from "react";
 import { sessionFetch } from "../../access/session.ts";
 import { useFreshness } from "../../live/selectors.ts";
@@ -14,8 +14,13 @@ const CHECK_DELAY_MS = 500;
 const RECHECK_MS = 3_000;
 const NO_ERRORS: readonly ScriptError[] = [];
 
-/** Where push queries start. "latest" is not sent, because persistent queries would then skip the existing records. */
+/** Where push queries start reading streams. */
 export type StartOffset = "latest" | "earliest";
+
+/** With `from=latest`, a table would show only the keys that change, and persistent queries would skip records. */
+export function fromQuery(from: StartOffset): string {
+  return `from=${from === "earliest" ? "earliest" : "current"}`;
+}
 
 export function useCatalog(pollMs: number) {
   const isPaused = useFreshness() === "paused";
@@ -56,12 +61,12 @@ export function useScriptErrors(script: string): readonly ScriptError[] {
   return errors;
 }
 
-export function runStatement(sql: string): Promise<string> {
-  return liveHttp.text("POST", "/sql", { json: { sql }, accept: "application/x-ndjson" });
+export function runStatement(http: HttpClient, sql: string): Promise<string> {
+  return http.text("POST", "/sql", { json: { sql }, accept: "application/x-ndjson" });
 }
 
 export async function scriptEvents(sql: string, from: StartOffset, signal: AbortSignal) {
-  const response = await sessionFetch(`${root}/v1/sql?format=sse${from === "earliest" ? "&from=earliest" : ""}`, {
+  const response = await sessionFetch(`${root}/v1/sql?format=sse&${fromQuery(from)}`, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ sql }),

@@ -43,7 +43,7 @@ test("an example brings its own script and view, and does not run", async () => 
   await page.click(page.all("sql-starter")[1]!);
   expect([page.url, runs()]).toEqual(["/sql?view=chart", []]);
   await page.click("sql-run");
-  expect(runs()).toEqual([["POST /sql?format=sse", { sql: expect.stringContaining("WINDOW TUMBLING") }]]);
+  expect(runs()).toEqual([["POST /sql?format=sse&from=current", { sql: expect.stringContaining("WINDOW TUMBLING") }]]);
 });
 
 test("the summary counts each kind, and stays while the service is unavailable", async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { QueryMetrics, SqlColumn } from "./catalog.ts";
 import { cellText, cellTimeMs } from "./cells.ts";
-import { chartData, defaultAxes } from "./chart-data.ts";
+import { chartData, defaultAxes, timeLabel } from "./chart-data.ts";
 import { type CompletionNames, completionsAt } from "./completion.ts";
 import { lagOf, topologyOf } from "./query-topology.ts";
 import { ResultRow, ResultRows, ROWS_MAX } from "./result-rows.ts";
@@ -216,4 +216,12 @@ test("rates and lag are unknown until they are measured", () => {
   );
   expect(rates).toEqual([null, null, 20]);
   expect(lagOf(sample("run", 0, 0))).toBeNull();
+});
+
+test.each(["2026-03-01", "1969-12-31"])("the DATE %s is labelled as itself in every time zone", (date) => {
+  const [day, moment] = columnsOf("D DATE, T TIMESTAMP");
+  const labels = [day!, moment!].map((column) =>
+    timeLabel(column, cellTimeMs(`"${date}"`)!, () => "in the user's zone"),
+  );
+  expect(labels).toEqual([date, "in the user's zone"]);
 });

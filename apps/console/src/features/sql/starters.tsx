@@ -1,8 +1,9 @@
 import { Waves } from "lucide-react";
 import { useStore } from "zustand";
-import { demoTraffic, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
+import { trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { useStartTraffic } from "../demo/use-start-traffic.ts";
 
 interface Starter {
   readonly title: string;
@@ -45,6 +46,7 @@ SELECT * FROM demo_sales EMIT CHANGES;`,
 /** Example queries over the demo traffic. Choosing one only puts it in the editor. */
 export function Starters({ onChoose }: { onChoose: (starter: Starter) => void }) {
   const { running } = useStore(trafficStore);
+  const startTraffic = useStartTraffic();
   return (
     <Panel title="Examples" testId="sql-starters">
       <div className="flex flex-col gap-3">
@@ -58,7 +60,7 @@ export function Starters({ onChoose }: { onChoose: (starter: Starter) => void })
             <Button
               mutates
               icon={<Waves aria-hidden size={14} />}
-              onClick={() => void demoTraffic.start()}
+              onClick={() => startTraffic()}
               requires={trafficRequirement}
               data-testid="sql-traffic"
             >
