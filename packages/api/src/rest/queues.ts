@@ -14,8 +14,8 @@ import { ReadRecord } from "./records.ts";
 
 const TopicName = Type.String({ minLength: 1, maxLength: 249 });
 const Count = (description: string) => Nullable(Type.Integer({ minimum: 0, description }));
-/** For a count that is described where it is summed. */
-const PartCount = () => Nullable(Type.Integer({ minimum: 0 }));
+/** The OpenAPI document describes the counts only once, in `QueueDetail`. */
+const BareCount = () => Nullable(Type.Integer({ minimum: 0 }));
 const LockMs = Type.Integer({
   minimum: 1_000,
   maximum: 43_200_000,
@@ -51,6 +51,7 @@ export type CreateQueueBody = Static<typeof CreateQueueBody>;
 
 const JobLocation = { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema };
 const jobCounts = (count: typeof Count) => ({
+  lag: count("jobs that are not complete"),
   waiting: count("jobs that can be received, counted in offsets"),
   in_flight: count("locked jobs"),
   delayed: count("jobs whose delay has not ended"),
@@ -71,8 +72,7 @@ export const QueuePartition = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
   start_offset: Nullable(OffsetSchema),
-  lag: PartCount(),
-  ...jobCounts(PartCount),
+  ...jobCounts(BareCount),
 });
 export type QueuePartition = Static<typeof QueuePartition>;
 
@@ -81,8 +81,7 @@ export const QueueSummary = Type.Object({
   queue: Type.String(),
   topics: Type.Array(Type.String()),
   paused: Nullable(Type.Boolean({ description: "null: the caller may not describe the group's configs" })),
-  lag: Count("jobs that are not complete"),
-  ...jobCounts(Count),
+  ...jobCounts(BareCount),
   dead: Count("jobs in the dead-letter topic that have not been redriven"),
   dead_letter_error: Type.Optional(
     Type.String({
@@ -97,6 +96,7 @@ export type QueueList = Static<typeof QueueList>;
 /** Response of `GET`, `PUT` and `PATCH /queues/{queue}`. */
 export const QueueDetail = Type.Object({
   ...QueueSummary.properties,
+  ...jobCounts(Count),
   settings: QueueSettings,
   partitions: Type.Array(QueuePartition, { description: "the same counts by partition" }),
   members: Type.Array(Type.Object({ member_id: Type.String(), client_id: Type.String(), host: Type.String() }), {
