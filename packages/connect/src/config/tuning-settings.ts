@@ -45,19 +45,28 @@ const OF_JDBC = names(`
 `);
 const OF_S3 = names(`
   s3.compression.level s3.elastic.buffer.enable s3.elastic.buffer.init.capacity s3.http.send.expect.continue
-  s3.part.retries s3.part.size s3.retry.backoff.ms s3.wan.mode schemas.cache.config shutdown.timeout.ms
+  s3.part.retries s3.part.size s3.retry.backoff.ms s3.wan.mode schema.generator.class schemas.cache.config
+  shutdown.timeout.ms
 `);
 const OF_MIRRORS = names(`
-  admin.timeout.ms checkpoints.topic.replication.factor consumer.poll.timeout.ms heartbeats.topic.replication.factor
+  admin.timeout.ms checkpoints.topic.replication.factor consumer.group.id consumer.poll.timeout.ms
+  heartbeats.topic.replication.factor
   offset-syncs.topic.location offset-syncs.topic.replication.factor refresh.groups.interval.seconds
   sync.group.offsets.interval.seconds sync.topic.acls.interval.seconds sync.topic.configs.interval.seconds
+`);
+/** One configuration commonly serves all three mirror connectors, and each reads only its own settings. */
+const OF_OTHER_MIRRORS = names(`
+  emit.checkpoints.enabled emit.checkpoints.interval.seconds emit.heartbeats.enabled emit.heartbeats.interval.seconds
+  groups groups.exclude offset.lag.max refresh.groups.enabled refresh.topics.enabled refresh.topics.interval.seconds
+  replication.factor sync.group.offsets.enabled sync.topic.acls.enabled sync.topic.configs.enabled topics
+  topics.exclude
 `);
 /** By a part of the connector's name. */
 const OF_CONNECTORS: Readonly<Record<string, readonly string[]>> = {
   Postgres: OF_DEBEZIUM,
   Jdbc: OF_JDBC,
   S3: OF_S3,
-  Mirror: OF_MIRRORS,
+  Mirror: [...OF_MIRRORS, ...OF_OTHER_MIRRORS],
   FileStream: names("empty.poll.wait.ms file.buffer.size.bytes task.partitioner"),
   Http: names(`
     http.client.connection.timeout.millis http.client.max-idle http.client.ttl.millis kafka.retry.backoff.ms
@@ -72,6 +81,7 @@ const FAMILIES = [
   // Debezium's connectors for other databases need these, and many configurations for PostgreSQL have them too.
   /^(?:schema\.history\.internal|database\.history)\./,
   /\.plugin\.version$/,
+  /^internal\.(?:key|value)\.converter/,
   /\.converter\.(?:schemas\.cache\.(?:size|config)|max\.schemas\.per\.subject)$/,
 ];
 
