@@ -139,7 +139,7 @@ export class Execution {
     if (empty !== undefined) {
       const { name, topic } = empty.view.source;
       const hasRecords = empty.store.state.positions.some(({ offset }) => offset > 0);
-      const cause = hasRecords ? "the records of its topic were deleted or skipped" : `topic ${topic} has no records`;
+      const cause = hasRecords ? "each one was deleted, has expired or was skipped" : `topic ${topic} has no records`;
       return [{ reason: "empty_input", message: `Table ${name} has no rows: ${cause}.`, count: null }];
     }
     const emptyTopics = inputNotices([...partitions.values()].flat(), new Set(), "");
