@@ -225,13 +225,13 @@ withProgram("postgres", (program) => {
 
   test("with ExtractNewRecordState and the default converters, the copy equals the source", async () => {
     const copied = ["key_typed", "large_default"];
-    await createSource("flat", copied, 1, {
+    await createSource("flat", copied, 3, {
       "table.include.list": copied.map((table) => `shop.${table}`).join(),
       transforms: "unwrap",
       "transforms.unwrap.type": "io.debezium.transforms.ExtractNewRecordState",
     });
     const copy = copyOf("flat", "created");
-    await createSink("flat", { ...routing("flat\\.shop\\.(.*)"), "table.name.format": "${topic}" }, copy);
+    await createSink("flat", { ...routing("flat\\.shop\\.(.*)"), "table.name.format": "${topic}", "tasks.max": "2" }, copy);
     await untilStreaming(CONVERTERS.size + 1);
     await run(changes(seededRandom(SEED + 1), CHANGES_PER_PHASE));
     for (const table of copied) await expectEqual(table, copy, ["flat", "flat-created"]);
