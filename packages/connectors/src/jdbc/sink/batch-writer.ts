@@ -6,7 +6,7 @@ import { type RowStep, keyOf, rowStep } from "./row-step.ts";
 import type { RowWriter } from "./row-writer.ts";
 import { type SinkOptions, StopError } from "./sink-options.ts";
 import type { Planned } from "./source-order.ts";
-import { type TableProgress, type Verdict, admitRow, admitTruncate, forgetRows } from "./table-progress.ts";
+import { type TableProgress, type Verdict, admitRow, admitTruncate, noteEmpty } from "./table-progress.ts";
 import type { TableShapes, TargetTable } from "./table-shapes.ts";
 
 export interface BatchWriterParts {
@@ -77,6 +77,12 @@ export class BatchWriter {
     return written;
   }
 
+  /** After an error, because a table may have been dropped. */
+  forget(): void {
+    this.#parts.shapes.forget();
+    this.#seen.clear();
+  }
+
   /** Upserts and deletes end in the right state however often they are applied, so they need no progress. */
   #checkProgressIsStored(bound: readonly Bound[]): void {
     const { store, options } = this.#parts;
@@ -107,7 +113,7 @@ export class BatchWriter {
       // the task, so that shows at the first write.
       if (!this.#seen.has(id) || own.some((name) => truncated.has(name))) {
         const table = await shapes.read(own[0]!);
-        if (table === null || (await this.#isEmpty(table))) forgetRows(target.progress);
+        if (table === null || (await this.#isEmpty(table))) noteEmpty(target.progress);
         target = { ...target, table };
       }
       for (const name of own) targets.set(name, target);
@@ -162,7 +168,13 @@ export class BatchWriter {
       }
       // Constraints and triggers would notice the earlier states that a repeat passes through.
       const isRepeatable = !isAppended(step) && step.kept.length === 0 && !step.table.isOrderSensitive;
-      const kind = { isDelete: step.type === "delete", isRepeatable, isHistory: change.isHistory };
+      const kind = {
+        isDelete: step.type === "delete",
+        isRepeatable,
+        isHistory: change.isHistory,
+        isCopy: isRepeatable && step.type === "upsert" && change.event.isChange,
+        isSnapshot: change.event.op === "r",
+      };
       const row = { connector, original, source, sentMs, assignedMs: assignedMs(), ...kind };
       return admitRow(progress, row, options.hasEarlierDefaults);
     } catch (error) {

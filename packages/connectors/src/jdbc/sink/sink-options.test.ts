@@ -1,5 +1,14 @@
 import { expect, test } from "vitest";
-import { type Settings, UPSERT, configOf, event, record, sinkTask, sqliteDatabase } from "../../../test/jdbc.ts";
+import {
+  type Settings,
+  UPSERT,
+  configOf,
+  event,
+  fatalMessage,
+  record,
+  sinkTask,
+  sqliteDatabase,
+} from "../../../test/jdbc.ts";
 import { debeziumJdbcSink } from "./debezium-sink.ts";
 import { jdbcSink } from "./jdbc-sink.ts";
 
@@ -77,9 +86,10 @@ test.each(BOTH_SINKS)("by default, %s makes an equal copy of change events (IO42
 test.each(BOTH_SINKS)("by default, %s appends keyed events only to an existing table (IO42a)", async (_, start) => {
   const db = await sqliteDatabase("CREATE TABLE t (id)");
   const sink = await start(db.url);
-  await sink.put(record("a", { id: 1 }), record("a", { id: 1 }), record("a", { id: 1 }, { topic: "u" }), event("u", 1));
+  await sink.put(record("a", { id: 1 }), record("a", { id: 1 }), record("a", { id: 1 }, { topic: "u" }));
+  expect(await fatalMessage(sink.put(event("u", 1)))).toContain("add a primary key");
   expect(await db.rows("SELECT * FROM t")).toEqual(["1", "1"]);
-  expect(sink.reasons).toEqual([expect.stringContaining("one row per key"), expect.stringContaining("primary key")]);
+  expect(sink.reasons).toEqual([expect.stringContaining("one row per key")]);
 });
 
 test("with the defaults of 0.6, both sinks only append to existing columns, and only JdbcSink rejects deletes", async () => {

@@ -125,7 +125,7 @@ export class JdbcSinkTask implements SinkTask {
     const planned = given.some(isKeyChange) ? inSourceOrder(given) : given;
     if ((await this.#write(target, planned)) === null) return;
     // A table may have changed, or one record is at fault: write them one by one to find it.
-    target.shapes.forget();
+    target.writer.forget();
     for (const unit of smallestUnits(inSourceOrder(given))) {
       const { record, change } = unit[0]!;
       const rejection = await this.#write(target, unit);
@@ -141,7 +141,8 @@ export class JdbcSinkTask implements SinkTask {
 
   /** Later changes of the table would be rejected too, so `errors.tolerance` must not skip this one (IO49). */
   async #failIfOutdated({ database, shapes }: Target, change: RowChange, rejection: Error): Promise<void> {
-    if (rejection instanceof MissingColumnError && change.origin === "envelope") throw rejectionOf(change, rejection);
+    const isOutdated = rejection instanceof MissingColumnError || lacksKey(rejection);
+    if (isOutdated && change.origin === "envelope") throw rejectionOf(change, rejection);
     const table = shapes.known(change);
     if (table === undefined) return;
     const statement = await migrationFor(database, table, change, rejection).catch(async (error: unknown) => {
@@ -225,10 +226,14 @@ function smallestUnits(planned: readonly Planned[]): Planned[][] {
   return units;
 }
 
+/** No unique constraint of the table matches an upsert's key. */
+function lacksKey(error: Error): boolean {
+  return (error as { code?: string }).code === "42P10" || error.message.startsWith("ON CONFLICT clause does not match");
+}
+
 function rejectionOf({ table, origin }: RowChange, error: Error): Error {
   const { code = "" } = error as { code?: string };
   const mayBeOrder = origin === "envelope" && /^(?:2350[35]|SQLITE_CONSTRAINT_(?:FOREIGNKEY|UNIQUE))$/.test(code);
-  const lacksKey = code === "42P10" || error.message.startsWith("ON CONFLICT clause does not match");
-  const hint = mayBeOrder ? `; ${ORDER_HINT}` : lacksKey ? `; ${KEY_HINT}` : "";
+  const hint = mayBeOrder ? `; ${ORDER_HINT}` : lacksKey(error) ? `; ${KEY_HINT}` : "";
   return new Error(`the table ${quoted(table)} rejected the record: ${error.message}${hint}`, { cause: error });
 }

@@ -42,7 +42,7 @@ export function sourceEventOf(
   }
   const [unwrapped, op, sentMs, table] = UNWRAPPED.exec(headerText(headers, CHANGE_HEADER) ?? "") ?? [];
   // A delete that was rewritten has a row to write.
-  const writeOp = op === "u" || op === "d" ? "u" : "c";
+  const writeOp = op === "u" || op === "d" ? "u" : op === "r" ? "r" : "c";
   return {
     isChange: unwrapped !== undefined,
     op: truncate !== null ? "t" : value === null ? "d" : writeOp,

@@ -6,6 +6,7 @@ import {
   type RecordOptions,
   type Settings,
   type TestDatabase,
+  UPSERT,
   bothDialects,
   event,
   fatalMessage,
@@ -139,6 +140,31 @@ describe.each(bothDialects(server))("$dialect", ({ dialect, create }) => {
     await db.run(sql);
     await writeAll();
     expect(await rowsOf(db)).toEqual(["1", "2", "3"]);
+  });
+
+  test("a copy that is dropped stops its task, until its records start again (IO41b)", async () => {
+    const db = await create();
+    const records = [row(1, 0), row(2, 0, { partition: 1 }), row(3, 1)];
+    const sink = await sinkTask(jdbcSink, db.url, {}, 1, "sink");
+    await sink.put(...records.slice(0, 2));
+    await db.run("DROP TABLE t");
+    expect(await fatalMessage(sink.put(records[2]!))).toContain("delete its offsets");
+    expect(await fatalMessage(run(db, records.slice(2)))).toContain("delete its offsets");
+    await run(db, records);
+    expect(await rowsOf(db)).toEqual(["1", "2", "3"]);
+  });
+
+  test.each<[string, SinkRecord[], SinkRecord[], Settings]>([
+    ["a snapshot", [row(1, 0)], [event("r", 2, {}, at(1))], {}],
+    ["a truncate", [row(1, 0)], [truncate("a", 1), row(2, 2)], {}],
+    ["its own deletes", [row(1, 0), event("d", 1, {}, at(1))], [row(2, 2)], {}],
+    ["the defaults of 0.6", [row(1, 0)], [row(2, 1)], { ...EARLIER_TRUNCATES, ...UPSERT }],
+  ])("an emptied copy continues with %s (IO41b)", async (_, before, after, settings) => {
+    const db = await create("CREATE TABLE t (id int PRIMARY KEY)");
+    await run(db, before, settings);
+    await db.run("DELETE FROM t");
+    await run(db, after, settings);
+    expect(await rowsOf(db)).toEqual(["2"]);
   });
 
   test("rewound upserts restore their rows", async () => {

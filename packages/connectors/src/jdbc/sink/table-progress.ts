@@ -47,6 +47,10 @@ interface PartitionProgress {
   assignedMs: number;
   /** The last record that must not be applied twice. */
   finalOffset: number;
+  /** Whether its last record has left a row that only its source removes. */
+  hasRow: boolean;
+  /** The records up to here are missing, because the table was emptied by hand. */
+  lostOffset: number;
   /** When the newest of its rows was sent. */
   writtenMs: number;
   /** The last truncate that the partition has delivered. */
@@ -67,6 +71,9 @@ export interface RowArrival extends Arrival {
   readonly isDelete: boolean;
   readonly isRepeatable: boolean;
   readonly isHistory: boolean;
+  /** It writes a captured row that only a later change removes. */
+  readonly isCopy: boolean;
+  readonly isSnapshot: boolean;
 }
 
 export interface TruncateArrival extends Arrival {
@@ -81,18 +88,38 @@ const SOURCES_MAX = 3;
 const TRUNCATE_IDS_MAX = 20;
 const SKIP = "set truncate.enabled=false";
 const RECOPY = `${SKIP} until the sink has caught up, then remove that setting and take a new snapshot in the source`;
+const EMPTIED =
+  "it was dropped or emptied, and would lack the earlier rows; stop the connector, delete its offsets and resume " +
+  "it, or, to continue without those rows, delete the table's row in the sink's progress table";
 const IN_ONE_PARTITION =
   "a truncate event is in only one partition of the topic, so the sink cannot tell which rows of the others it " +
   `removes; use Vitrine's PostgresConnector or a topic with one partition, or ${SKIP} and delete the rows yourself`;
 
-/** The table is empty, so no record can repeat a row. The truncates remain: partitions may still be behind them. */
-export function forgetRows({ feeds }: TableProgress): void {
+/** The table was found missing or empty. If it should have rows, its records must start again (IO41b). */
+export function noteEmpty(progress: TableProgress): void {
+  for (const feed of progress.feeds) {
+    const partitions = Object.values(feed.partitions);
+    if (!partitions.some(({ hasRow }) => hasRow)) continue;
+    for (const at of partitions) at.lostOffset = Math.max(at.lostOffset, at.appliedOffset);
+  }
+  forgetRows(progress);
+}
+
+/** No record can repeat a row of an empty table. The truncates remain: partitions may still be behind them. */
+function forgetRows({ feeds }: TableProgress): void {
   for (const feed of feeds) {
     feed.sources = [];
     feed.hasHistory = false;
-    for (const at of Object.values(feed.partitions))
+    for (const at of Object.values(feed.partitions)) {
       at.appliedOffset = at.lastOffset = at.finalOffset = at.writtenMs = -1;
+      at.hasRow = false;
+    }
   }
+}
+
+/** The source sends all rows again. */
+function forgetLoss(feed: Feed): void {
+  for (const at of Object.values(feed.partitions)) at.lostOffset = -1;
 }
 
 /** Updates the progress as if the verdict were carried out. `isLenient`: it never throws a `StopError`. */
@@ -109,6 +136,10 @@ export function admitRow(progress: TableProgress, row: RowArrival, isLenient: bo
     const mayBeOlder = !truncate.isEverywhere && partition !== truncate.partition && !row.isDelete;
     if (mayBeOlder && !isLenient) throw new StopError(IN_ONE_PARTITION);
   }
+  if (at.lostOffset >= 0 && row.isSnapshot) forgetLoss(feed);
+  if (at.lostOffset >= 0 && offset > at.lostOffset && feed.topicId !== null && !isLenient) throw new StopError(EMPTIED);
+  at.lostOffset = -1;
+  at.hasRow = row.isCopy;
   const verdict = feed.topicId !== null && offset <= at.appliedOffset ? "again" : "new";
   at.appliedOffset = Math.max(at.appliedOffset, offset);
   at.lastOffset = offset;
@@ -139,6 +170,7 @@ export function admitTruncate(progress: TableProgress, truncate: TruncateArrival
   feed.truncate = { sentMs, isEverywhere: id !== null, partition: original.partition };
   if (id !== null) feed.truncateIds = [...feed.truncateIds, id].slice(-TRUNCATE_IDS_MAX);
   forgetRows(progress);
+  forgetLoss(feed);
   return true;
 }
 
@@ -177,6 +209,8 @@ function locate({ feeds }: TableProgress, { connector, original }: Arrival): { f
     lastOffset: -1,
     assignedMs: -1,
     finalOffset: -1,
+    hasRow: false,
+    lostOffset: -1,
     writtenMs: -1,
     truncateOffset: -1,
     truncateId: null,
