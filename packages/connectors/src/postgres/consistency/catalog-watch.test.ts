@@ -42,7 +42,7 @@ async function watching(settings: Settings = {}, first: Partial<Opening> = { isN
   return { watch, keeper, client, problems, open, next, compare, read, outcomes, opened: await open(first) };
 }
 
-test.each([
+test.each<[Settings, string, string]>([
   [EARLIER, "send", "empty"],
   [{}, "read", "truncate read"],
 ])("real migrations are judged by their effect on copies with %j (CP3 to CP11)", async (settings, ...expected) => {

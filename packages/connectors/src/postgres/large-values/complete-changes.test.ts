@@ -8,6 +8,7 @@ import { UNAVAILABLE } from "../../unavailable-value.ts";
 import { type RowChange, UNCHANGED } from "../database/pgoutput.ts";
 import { ReplicationStream } from "../database/replication-stream.ts";
 import { createSlot } from "../database/slot.ts";
+import type { Row } from "../records/row-format.ts";
 import { CompleteChanges } from "./complete-changes.ts";
 
 const db = useDatabase();
@@ -133,4 +134,18 @@ test.each([
     copy.set(Number(after[0]), body);
   }
   expect(copy).toEqual(new Map([...rows].filter(([id, name]) => copy.has(id) || !name.startsWith("first"))));
+});
+
+test("more values than one read holds are found by a key of several columns", async () => {
+  await db.run(
+    "CREATE TABLE t (id int, code char(3), n int, body text, PRIMARY KEY (id, code))",
+    "ALTER TABLE t ALTER body SET STORAGE EXTERNAL",
+    "INSERT INTO t SELECT id, 'ab', 0, rpad(id::text, 12000) FROM generate_series(1, 4000) id",
+  );
+  const task = await startTask(db, { "snapshot.mode": "no_data", "max.batch.size": "10000" });
+  await task.streaming();
+  await db.run(TOUCH, TOUCH);
+  const isOwn = (row: Row | null) => row!["body"] === String(row!["id"] as number).padEnd(12_000);
+  const records = await task.take(8_000);
+  expect(records.filter((record) => isOwn(eventOf(record).after))).toHaveLength(8_000);
 });

@@ -24,7 +24,7 @@ export interface Reading {
 interface CurrentTable extends TableName {
   readonly isPartitioned: boolean;
   readonly showsWriter: boolean;
-  readonly types: readonly (readonly [name: string, typeOid: number])[];
+  readonly types: readonly (readonly [name: string, typeOid: number, typeName: string])[];
 }
 
 /** The rows that are read at once start few, and grow while their values are small. */
@@ -37,7 +37,7 @@ const TABLE = `
   SELECT json_build_object(
            'oid', c.oid::int8, 'schema', nspname, 'name', relname, 'isPartitioned', relkind = 'p',
            'showsWriter', has_table_privilege(c.oid, 'SELECT'),
-           'types', ARRAY(SELECT json_build_array(attname, atttypid::int8) FROM pg_attribute
+           'types', ARRAY(SELECT json_build_array(attname, atttypid::int8, format_type(atttypid, -1)) FROM pg_attribute
                            WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped)) AS json
     FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = $1`;
 
@@ -86,19 +86,24 @@ async function select(
   isSent: (relation: Relation, at: number) => boolean,
 ): Promise<(CurrentRow & { readonly id: string })[]> {
   const { relation } = wanted[0]!.last;
-  const types = new Map(table.types);
+  const types = new Map(table.types.map(([name, oid, typeName]) => [name, { oid, typeName }]));
   const all = relation.columns.map((column, at) => ({
     ...column,
     at,
-    exists: types.get(column.name) === column.typeOid,
+    exists: types.get(column.name)?.oid === column.typeOid,
   }));
   const key = all.filter(({ isIdentity }) => isIdentity);
   if (key.length === 0 || !key.every(({ exists }) => exists)) return [];
   const selected = all.filter(({ at, exists, isIdentity }) => exists && (isIdentity || isSent(relation, at)));
   const list = (columns: typeof all) => columns.map(({ name }) => quoted(name)).join();
-  const tuples = wanted.map((_, row) => `(${key.map((_column, at) => `$${row * key.length + at + 1}`).join()})`);
+  // Without VALUES, keys of several columns become one long OR, with which PostgreSQL may scan the whole table.
+  const casts = key.map(({ name }) => types.get(name)!.typeName);
+  const tuples = wanted.map(
+    (_, row) => `(${casts.map((type, at) => `$${row * key.length + at + 1}::${type}`).join()})`,
+  );
   const text = `SELECT ${list(selected)}, ${table.showsWriter ? "xmin" : "NULL"}
-                  FROM ${table.isPartitioned ? "" : "ONLY "}${sqlName(table)} WHERE (${list(key)}) IN (${tuples.join()})`;
+                  FROM ${table.isPartitioned ? "" : "ONLY "}${sqlName(table)}
+                 WHERE (${list(key)}) IN (VALUES ${tuples.join()})`;
   const parameters = wanted.flatMap(({ last }) => key.map(({ at }) => last.after![at]));
   const { rows } = await client
     .query<(string | null)[]>({ text, values: parameters, rowMode: "array" })
