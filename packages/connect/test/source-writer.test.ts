@@ -48,6 +48,16 @@ test("a record for every partition is written to each, in its place among the ot
   expect([offsets[0], ...offsets.slice(2)]).toEqual([0, 2, 1, 1]);
 });
 
+test("a record for every partition is never skipped", async () => {
+  const configs = { "cleanup.policy": "compact" };
+  const writer = newWriter({
+    topicOf: (name) => new Admin(cluster.engine).ensureTopic({ name, partitions: 2, replicationFactor: 1, configs }),
+    onSkip: () => undefined,
+  });
+  expect([...(await writer.write([recordFor("compacted")])).offsets]).toEqual([-1]);
+  await expect(writer.write([recordFor("compacted", EVERY_PARTITION)])).rejects.toThrow("a truncate cannot be written");
+});
+
 test("only the affected records are resent if a leader loses the producer's state after a lost response", async () => {
   const { engine } = cluster;
   let requests = 0;

@@ -41,6 +41,7 @@ const STATE_LOST: ReadonlySet<string> = new Set(["UNKNOWN_PRODUCER_ID", "OUT_OF_
 interface PendingRecord extends ProducerRecord {
   /** Among the records of the write. */
   readonly index: number;
+  readonly isForEveryPartition?: boolean;
 }
 
 export class SourceWriter {
@@ -93,7 +94,7 @@ export class SourceWriter {
         return locations;
       }
       if (isTransactional) await this.#abort(results.failures.values());
-      const skipped = await this.#handleFailures(results.failures, pending.length);
+      const skipped = await this.#handleFailures(results.failures, pending);
       pending = pending.filter((_, at) => !skipped.has(at) && (isTransactional || results.failures.has(at)));
     }
     throw new Error("the task stopped before its records were written");
@@ -122,7 +123,7 @@ export class SourceWriter {
       const timestampMs = record.timestampMs < 0 ? nowMs : record.timestampMs;
       if (partition === EVERY_PARTITION)
         for (let each = 0; each < count; each++)
-          pending.push({ index, topic, partition: each, key, value, headers, timestampMs });
+          pending.push({ index, topic, partition: each, key, value, headers, timestampMs, isForEveryPartition: true });
       else if (partition !== null && partition >= count)
         this.#skip(`${topic} has ${count} partitions, but the record specifies partition ${partition}`);
       else pending.push({ index, topic, partition, key, value, headers, timestampMs });
@@ -149,10 +150,13 @@ export class SourceWriter {
   }
 
   /**
-   * Returns the records to omit from the next attempt, or throws if there is to be none. Indexes from `recordCount` on
-   * are offsets.
+   * Returns the records to omit from the next attempt, or throws if there is to be none. Indexes beyond `records` are
+   * offsets.
    */
-  async #handleFailures(failures: ReadonlyMap<number, Failure>, recordCount: number): Promise<Set<number>> {
+  async #handleFailures(
+    failures: ReadonlyMap<number, Failure>,
+    records: readonly PendingRecord[],
+  ): Promise<Set<number>> {
     const { onRetry, signal, transactionalId } = this.#options;
     const skipped = new Set<number>();
     for (const [index, failure] of [...failures].sort(([a], [b]) => a - b)) {
@@ -168,10 +172,17 @@ export class SourceWriter {
         // Later records may have failed only because this one did, so none of them is skipped now.
         break;
       }
-      if (index >= recordCount) throw new Error(`the offset cannot be stored: ${failure.message}`);
+      if (index >= records.length) throw new Error(`the offset cannot be stored: ${failure.message}`);
       // Only a record that caused its failure is skipped. A missing permission would skip every record (CN33).
       if (!isRecordFailure(failure)) throw error;
-      this.#skip(failure.message);
+      // Skipping it would affect every key: a copy would keep all the rows that a truncate removes.
+      if (records[index]!.isForEveryPartition === true)
+        throw new Error(
+          `a truncate cannot be written: ${failure.message}. Set cleanup.policy=delete on a compacted topic and ` +
+            "restart the task, or set skipped.operations=t and remove the old rows from the copies yourself",
+        );
+      const isTooLarge = failure.error === "MESSAGE_TOO_LARGE";
+      this.#skip(failure.message + (isTooLarge ? ". Raise the topic's max.message.bytes, and restart the task" : ""));
       skipped.add(index);
     }
     return skipped;
