@@ -100,6 +100,10 @@ test.each<[Record<string, string>, string]>([
   [{ "max.queue.size": "2" }, "max.queue.size is an unknown setting; correct or remove it"],
   [{ "consumer.override.isolation.levle": "read_uncommitted" }, "did you mean consumer.override.isolation.level?"],
   [{ "value.converter": "Json", "value.converter.schema.enable": "false" }, "mean value.converter.schemas.enable?"],
+  [
+    { "connector.class": "Counting", "topic.creation.default.partition": "3" },
+    "mean topic.creation.default.partitions?",
+  ],
   [{ "value.converter.schemas.enable": "true" }, "value.converter.schemas.enable needs value.converter"],
   [{ "value.converter.schema.registry.url": "http://127.0.0.1:1" }, "needs value.converter"],
   [{ ...HIDE, "transforms.hide.feilds": "name" }, "transforms.hide.feilds is an unknown setting"],

@@ -1,5 +1,5 @@
 /** `topic.creation.*` (KIP-158): how a source connector's missing topics are created (CN45). */
-import { objectOf } from "@vitrine/core";
+import { editDistance, objectOf } from "@vitrine/core";
 import type { TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import { javaPattern, javaPatternError } from "../java/pattern.ts";
@@ -52,8 +52,11 @@ function readGroup(name: string, settings: Settings) {
   const own = new Map(uses.map((setting) => [setting.slice(prefix.length), settings.get(setting)!]));
   const { config, errors } = parseSettings(GROUP, own);
   const anyOf = (patterns: readonly string[], topic: string) => patterns.some((one) => javaPattern(one).matches(topic));
+  // Other names are topic settings, which only the cluster knows. None of them resembles one of the group's.
+  const isMisspelt = (key: string) =>
+    !Object.hasOwn(GROUP, key) && Object.keys(GROUP).some((known) => editDistance(key, known) <= 2);
   return {
-    uses,
+    uses: uses.filter((setting) => !isMisspelt(setting.slice(prefix.length))),
     errors: [...errors].map(([setting, [message]]): SettingFault => ({
       setting: prefix + setting,
       message: message!.replace(`configuration ${setting}`, `configuration ${prefix}${setting}`),

@@ -39,7 +39,8 @@ const OF_DEBEZIUM = names(`
 `);
 const OF_JDBC = names(`
   batch.size connection.attempts connection.backoff.ms connection.pool.acquire_increment connection.pool.max_size
-  connection.pool.min_size connection.pool.timeout connection.restart.on.errors dialect.name flush.max.retries
+  connection.pool.min_size connection.pool.timeout connection.restart.on.errors database.type dialect.name
+  flush.max.retries
   flush.retry.delay.ms hibernate.dialect max.retries query.retry.attempts quote.sql.identifiers retry.backoff.ms
   table.monitoring.startup.polling.limit.ms use.reduction.buffer
 `);

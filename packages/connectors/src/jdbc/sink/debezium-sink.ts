@@ -20,7 +20,8 @@ const TABLE_NAMING = unsupportedSetting(
   "io.debezium.sink.naming.DefaultCollectionNamingStrategy",
   "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy",
 );
-const confluentSetting = (own: string) => unsupportedSetting(`this connector calls it ${own}`);
+const confluentSetting = (own: string, ...accepted: readonly string[]) =>
+  unsupportedSetting(`this connector calls it ${own}`, ...accepted);
 
 /** Entries are `field` or `topic:field`. */
 function fieldFilter(included: readonly string[], excluded: readonly string[]) {
@@ -96,6 +97,8 @@ export const debeziumJdbcSink = defineSink({
       "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy",
     ),
     "connection.user": confluentSetting("connection.username"),
+    "auto.create": confluentSetting("schema.evolution", "true"),
+    "auto.evolve": confluentSetting("schema.evolution", "true"),
     "pk.mode": confluentSetting("primary.key.mode"),
     "pk.fields": confluentSetting("primary.key.fields"),
     "fields.whitelist": confluentSetting("field.include.list"),
