@@ -89,8 +89,11 @@ export async function sharedFormats(root = ROOT): Promise<string[]> {
     ["converter", "connect/src/converters", "CONVERTERS"],
     ["transform", "connect/src/transforms", "TRANSFORMS"],
   ] as const)
-    for (const { name, config = {} } of await load(`${path}/index.ts`, exported))
-      add(type, [name, ...Object.entries(config).flatMap(([setting, def]) => valuesOf(`${name} ${setting}`, def))]);
+    for (const { name, config = {} } of await load(`${path}/index.ts`, exported)) {
+      // This setting is the worker's, even where a plugin reads it too.
+      const entryOf = (setting: string) => (setting === "vitrine.defaults" ? setting : `${name} ${setting}`);
+      add(type, [name, ...Object.entries(config).flatMap(([setting, def]) => valuesOf(entryOf(setting), def))]);
+    }
   return [...entries].sort();
 }
 

@@ -21,8 +21,25 @@ const UNGATED = new Map<string, string>([
       (value) => [`connector ${sink} time.format${value}`, "an older worker ignores it, and writes numbers"] as const,
     ),
   ),
-  ...["", "=0.6", "=0.7"].map(
-    (value) => [`connector S3Sink vitrine.defaults${value}`, "an older worker has only the earlier defaults"] as const,
+  ...["", "=0.6"].map(
+    (value) => [`connector vitrine.defaults${value}`, "an older worker has only the earlier defaults"] as const,
+  ),
+  ...[
+    "DebeziumJdbcSink auto.create",
+    "DebeziumJdbcSink auto.evolve",
+    ...["FileStreamSink", "MqttSink", "RedisSink"].flatMap((sink) =>
+      ["", "=fail", "=ignore"].map((value) => `${sink} behavior.on.null.values${value}`),
+    ),
+    "FileStreamSink behavior.on.null.values=write",
+    "MqttSink behavior.on.null.values=write",
+    "HttpSource http.offset.overlap.ms",
+    "MirrorSourceConnector fail.on.data.loss",
+    "PostgresConnector post.processors.NAME.OPTION",
+    "PostgresConnector required.fields.enabled",
+    "PostgresConnector slot.drop.on.stop",
+  ].map(
+    (setting) =>
+      [`connector ${setting}`, "an older worker ignores it, and runs only connectors of its defaults"] as const,
   ),
   ["sql-field expectsFraction", "it only caused a notice"],
   ["sql-field dividesUndeclared", "it only caused a notice"],
