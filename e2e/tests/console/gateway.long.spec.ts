@@ -33,6 +33,8 @@ test("after a gateway kill the page retains its state and reconnects, and a new 
   await expect(page.getByTestId("connection-banner")).toBeHidden();
 
   await page.goto(cluster.output.match(/https?:\/\/\S+\?ticket=[\w-]+/g)!.at(-1)!);
+  await ui.open("/events?type=admin");
+  await expect(page.getByTestId("event-row")).toHaveText([/Topic after was created/, /Topic before was created/]);
   await ui.open("/brokers");
   await ui.runProcessAction("broker-1", "freeze");
   await expect(page.getByTestId("broker-1-state")).toHaveText("frozen");
