@@ -162,6 +162,36 @@ test("XD23 the table follows added, dropped, renamed and widened columns", async
   expect((await client.queries()).map(({ state }) => state)).toEqual(["RUNNING", "RUNNING"]);
 });
 
+test("XD26 the totals over a widened column stay exact", async () => {
+  const shop = await startShop();
+  const { client } = shop;
+  await shop.snapshot([row(1, { price: 1.25 }), row(2, { price: 2.5 })], { types: { price: "Decimal:2" } });
+  await client.run(`${CREATE} CREATE TABLE total AS SELECT 1 AS id, SUM(price) AS price FROM t GROUP BY 1;
+    CREATE TABLE copy AS SELECT * FROM total; CREATE TABLE other AS SELECT id, n FROM t`);
+  await shop.untilExact(["1 3.75"], "copy");
+  const otherApplication = async () => (await client.queries()).find(({ id }) => id.includes("OTHER"))!.applicationId;
+  const before = await otherApplication();
+  await shop.send("u", row(1, { price: 1.251 }), { types: { price: "Decimal:3" } });
+  await shop.untilExact(["1 3.751"], "copy");
+  expect(await otherApplication()).toBe(before);
+});
+
+test("XD26 a stream is not rebuilt for a widened column, and its error has the fix", async () => {
+  const shop = await startShop();
+  const { client, cluster } = shop;
+  await shop.snapshot([row(1, { price: 1.25 })], { types: { price: "Decimal:2" } });
+  await cluster.write("sales", [{ key: "1", value: { item: 1 } }]);
+  await client.run(`${CREATE} CREATE STREAM sales (item BIGINT) WITH (KAFKA_TOPIC = 'sales', VALUE_FORMAT = 'JSON');
+    CREATE STREAM priced AS SELECT t.id AS id, price FROM sales JOIN t ON item = t.id`);
+  await shop.untilExact(["1 1.25"], "priced");
+  await shop.send("u", row(1, { price: 1.251 }), { types: { price: "Decimal:3" } });
+  const error = await shop.untilError("column PRICE of T was widened", "priced");
+  await client.run(/run (REBUILD \w+)\.( |$)/.exec(error)![1]!);
+  await untilRebuilt(client);
+  await cluster.write("sales", [{ key: "1", value: { item: 1 } }]);
+  await until(async () => expect(await linesOf(client, "SELECT * FROM priced")).toContain("1 1.251"));
+});
+
 test("XD23 a dropped column that a query reads is an error until it no longer does", async () => {
   const shop = await startShop();
   const { client } = shop;

@@ -1,6 +1,8 @@
 /** Decides whether the queries before a stream or table have lost records that its rows still lack (XC43). */
 import { isDeepStrictEqual } from "node:util";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
+import { formatName } from "../language/names.ts";
+import { formatType } from "../language/types.ts";
 import { sourcesOf } from "../planner/sources.ts";
 import { ACCEPT_INCOMPLETE, ACCEPT_STATEMENT } from "../queries/incomplete-results.ts";
 import { failsResult, type Notice } from "../queries/query-result.ts";
@@ -9,6 +11,7 @@ import { maySeeQuery } from "./authorization.ts";
 import { Properties } from "./properties.ts";
 import { HIDDEN, maySeeRecords, type QueryContext } from "./query-descriptions.ts";
 import { lineageOf } from "./upstream-queries.ts";
+import { widenedColumnsOf } from "./widened-columns.ts";
 
 /** The first loss and its repair, as sentences; null if there is none. Never rejects. */
 export async function lossBefore(
@@ -75,6 +78,12 @@ function describeLoss(query: StoredQuery, loss: Notice, followsTables: boolean, 
   // A warning of the last rebuild names its own repair.
   if (loss.count === null) return `${start} Query ${id}: ${cause}`;
   const rebuild = createsSink ? `run REBUILD ${id}` : "terminate the query and create it again";
+  const [widened] = loss.reason === "unreadable" ? widenedColumnsOf(query, context.state) : [];
+  if (widened !== undefined)
+    return (
+      `${start} Query ${id} has skipped records, because column ${formatName(widened.column.name)} of ` +
+      `${formatName(widened.source)} was widened to ${formatType(widened.column.type)} after it was planned; ${rebuild}.`
+    );
   // Deleting the records is no repair, because a rebuild needs all records of its sources.
   const repair = followsTables
     ? `Write or delete the keys of those records, or correct the table's declaration and ${rebuild}.`
