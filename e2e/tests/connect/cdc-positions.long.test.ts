@@ -308,6 +308,7 @@ withProgram("postgres", (program) => {
       expect(eventOf(record!).after).toEqual({ id: 2_629_800_000_000, hour: 3_600_000_000, masked: "*", cut: "08" });
       expect(record!.headers).toMatchObject([
         { key: "__vitrine.value.exact", value: expect.stringMatching(/^id=\w+:P1M$/) },
+        { key: "__vitrine.value.columns", value: "id=MicroDuration" },
       ]);
     });
 

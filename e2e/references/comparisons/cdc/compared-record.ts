@@ -39,7 +39,7 @@ function blank(members: Members, names: readonly string[]): void {
 export function comparedRecord(record: PrintedRecord | SourceRecord): PrintedRecord {
   // Debezium has no header for exact values, which the comparison of database copies checks, nor for a truncate.
   const shared = (record.headers ?? []).filter(
-    (header) => !("key" in header && /^__vitrine\.(?:value\.exact|truncate)$/.test(header.key)),
+    (header) => !("key" in header && /^__vitrine\.(?:value\.exact|value\.columns|truncate)$/.test(header.key)),
   );
   const headers = shared.map((header): [string, Printed] => {
     const [name, content] = "key" in header ? [header.key, header] : header;

@@ -28,7 +28,9 @@ export type ColumnKind =
   | "interval"
   | "uuid"
   | "point"
-  | "json";
+  | "json"
+  /** JSON whose exact text matters, such as its repeated keys. */
+  | "jsontext";
 
 export interface FieldType {
   readonly kind: ColumnKind;
@@ -156,6 +158,7 @@ const LOGICAL = new Map<string, Definition>([
   ["Bits", ["bits", bits]],
   ["Uuid", ["uuid"]],
   ["Json", ["json", (value) => value]],
+  ["JsonText", ["jsontext", (value) => value]],
   ["Point", ["point", point]],
   ["Geometry", ["text", geometry]],
   ["Geography", ["text", geometry]],

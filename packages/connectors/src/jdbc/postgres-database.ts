@@ -31,6 +31,7 @@ const TYPES: Readonly<Record<ColumnKind, string>> = {
   uuid: "UUID",
   point: "POINT",
   json: "JSONB",
+  jsontext: "JSON",
 };
 
 /** Follows domains and arrays down to the base type of each pair of a type and its modifier. */

@@ -9,6 +9,9 @@ import { type ColumnKind, type FieldType, fieldType, labelOf } from "./field-typ
 export type FieldTypes = ReadonlyMap<string, FieldType>;
 type Part = "key" | "value";
 
+/** The labels of those source columns whose type the record's schema does not show (IO43a). */
+export const COLUMNS_HEADER = "__vitrine.value.columns";
+
 const CACHED_HEADERS_MAX = 1_000;
 const JSON_LABEL = /^(?:int32|int64|float64|boolean|string|struct)(?:\[\])*$/;
 

@@ -12,6 +12,7 @@ import { WINDOW_HEADER, ownValue } from "@vitrine/core";
 import { exactValuesOf } from "../exact-values.ts";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "../field-type.ts";
 import {
+  COLUMNS_HEADER,
   type FieldTypes,
   headerText,
   rowSchemaOf,
@@ -113,10 +114,10 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
     isAmbiguous: modes.isAmbiguous,
     isHistory: isAppended ? hasKey || event.op === "u" : options.deletes !== "apply",
     event,
-    keys: keys.map(decoded),
+    keys: withColumnTypes(record, keys.map(decoded), true),
     keyText: typeof record.key.value === "string" ? record.key.value : null,
-    others,
-    unavailable,
+    others: withColumnTypes(record, others, false),
+    unavailable: withColumnTypes(record, unavailable, false),
     otherKey,
     origin: format.origin,
     lsn: isMembers(source) && typeof source["lsn"] === "number" ? source["lsn"] : null,
@@ -193,6 +194,23 @@ function nonKeyCells(
     else others.push(decoded(cell));
   }
   return { others, unavailable };
+}
+
+/**
+ * The CDC source sends a value that its schema cannot hold, such as a NaN decimal, as text. A column that is created
+ * for it must still have the type that the other rows need (IO43a).
+ */
+function withColumnTypes({ headers }: SinkRecord, cells: readonly Cell[], isKey: boolean): readonly Cell[] {
+  const list = headerText(headers, COLUMNS_HEADER);
+  if (list === null) return cells;
+  const types = typesFromList(list);
+  return cells.map((cell) => {
+    const [type, sentKind] = [types.get(cell.name), kindOf(cell, isKey)];
+    if (type === undefined || (sentKind !== "text" && sentKind !== "json")) return cell;
+    // The text of a map is not JSON, and PostgreSQL's `json` cannot be a key.
+    if ((type.kind === "json" && !type.isArray) || (type.kind === "jsontext" && isKey)) return cell;
+    return { ...cell, type };
+  });
 }
 
 /** The kind of column that the cell needs; null: it has neither a type nor a value. */

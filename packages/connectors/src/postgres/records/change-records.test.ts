@@ -201,11 +201,12 @@ describe("operations (IO53)", () => {
       key: { value: { id: "P1D" } },
       value: { value: { after: { id: 86_400e6 } } },
     });
-    for (const span of ["PT1H", "infinity", null, UNCHANGED] as const)
-      expect(read(["PT1S", span]).headers).toEqual([HEADER]);
+    const asText = (field: string) => [HEADER, { key: "__vitrine.value.columns", value: `${field}=MicroDuration` }];
+    for (const span of ["PT1H", null]) expect(read(["PT1S", span]).headers).toEqual([HEADER]);
+    for (const span of ["infinity", UNCHANGED] as const) expect(read(["PT1S", span]).headers).toEqual(asText("span"));
     const lenient = formatOf({ "event.converting.failure.handling.mode": "skip", ...NUMERIC }, ["id interval"]);
     expect([lenient.read(["infinity"]).headers, lenient.of("t", null, null)[0]!.headers!.slice(0, -1)]).toEqual([
-      [HEADER],
+      asText("id"),
       [HEADER],
     ]);
   });

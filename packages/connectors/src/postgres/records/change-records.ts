@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ConnectHeader, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
 import { TRUNCATE_HEADER, ownValue } from "@vitrine/core";
 import { type ExactValue, exactHeader } from "../../jdbc/exact-values.ts";
+import { COLUMNS_HEADER, rowSchemaOf } from "../../jdbc/type-headers.ts";
 import { qualifiedName } from "./capture-rules.ts";
 import type { EnvelopeFormat, EventSource } from "./envelope.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
@@ -56,7 +57,7 @@ export class ChangeRecords {
   /** A row of a snapshot. */
   read(row: Tuple, source: EventSource, offset: Position): SourceRecord {
     if (row === READ_START) return this.#truncate(source, offset);
-    return this.#withExactValues(
+    return this.#withRowHeaders(
       this.#record(this.#key(row) ?? NOTHING, this.#value("r", null, row, source), source, offset),
       row,
     );
@@ -84,7 +85,7 @@ export class ChangeRecords {
         ...(skipped.includes("c")
           ? []
           : [
-              this.#withExactValues(
+              this.#withRowHeaders(
                 this.#record(newKey, this.#value("c", null, after, source), source, offset, created),
                 after,
               ),
@@ -97,11 +98,21 @@ export class ChangeRecords {
     if (op === "u" && config["skip.messages.without.change"] && this.#isUnchanged(before, after)) return [];
     if (op === "u" && newKey === null) this.#warnOfMissingKey();
     return [
-      this.#withExactValues(
+      this.#withRowHeaders(
         this.#record(newKey ?? NOTHING, this.#value(op, before, after, source), source, offset),
         after,
       ),
     ];
+  }
+
+  /** Adds what a copy needs, and the record's schemas cannot express. */
+  #withRowHeaders(plain: SourceRecord, after: Tuple | null): SourceRecord {
+    const record = this.#withExactValues(plain, after);
+    const inKey = record.key?.schema ? this.#keys.hiddenTypes(record.key.schema) : [];
+    const inRow = this.#values.hiddenTypes(rowSchemaOf(record.value.schema!)!);
+    if (inKey.length + inRow.length === 0) return record;
+    const value = [...new Set([...inKey, ...inRow])].join("&");
+    return { ...record, headers: [...record.headers!, { key: COLUMNS_HEADER, value }] };
   }
 
   #withExactValues(record: SourceRecord, after: Tuple | null): SourceRecord {

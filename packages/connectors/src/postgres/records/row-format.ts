@@ -1,6 +1,7 @@
 /** Converts tuples to structs. A value that does not fit its field changes the schema of that record only (IO55). */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
+import { labelOf } from "../../jdbc/field-type.ts";
 import { unavailableValue } from "../../unavailable-value.ts";
 import { type Tuple, UNCHANGED } from "../database/pgoutput.ts";
 import { UnrepresentableValue } from "../types/value-kind.ts";
@@ -12,6 +13,8 @@ export interface Field {
   /** Its position in a tuple. */
   readonly index: number;
   readonly schema: Schema;
+  /** Its column is `json` or `json[]`, which has the same schema as `jsonb`. */
+  readonly isJsonText: boolean;
   readonly read: (text: string) => ConnectValue;
   /** Used instead of `read` if the schema cannot hold a value. */
   readonly readText: (text: string) => ConnectValue;
@@ -43,6 +46,7 @@ export class RowFormat {
   readonly #schema: Schema;
   /** By the fields that differ, so that converters see the same schema object again. */
   readonly #variants = new Map<string, RowFormat>();
+  readonly #hiddenTypes = new WeakMap<Schema, readonly string[]>();
 
   constructor(fields: readonly Field[], options: RowOptions) {
     this.#fields = fields;
@@ -64,6 +68,17 @@ export class RowFormat {
       const variant = this.#variant([before, after].filter((tuple) => tuple !== null));
       return { schema: variant.#schema, before: variant.#row(before), after: variant.#row(after) };
     }
+  }
+
+  /** `price=Decimal:2` for each field whose column's type does not show in `schema`, a result of `convert`. */
+  hiddenTypes(schema: Schema): readonly string[] {
+    return this.#hiddenTypes.getOrInsertComputed(schema, () =>
+      this.#fields.flatMap((field, at) => {
+        const own = labelOf(field.schema);
+        const label = field.isJsonText ? own.replace("Json", "JsonText") : own;
+        return label === labelOf(schema.fields![at]!.schema) ? [] : `${encodeURIComponent(field.name)}=${label}`;
+      }),
+    );
   }
 
   #row(tuple: Tuple | null): Row | null {

@@ -82,6 +82,7 @@ function plainField(column: TableColumn, kind: ValueKind, config: PostgresSource
       ...(isRequired ? {} : { optional: true }),
       ...(initial === undefined ? {} : { default: initial }),
     },
+    isJsonText: (type.element ?? type).name === "json",
     read: kind.read,
     readText: (text: string) => text,
     isAltered: kind.isAltered ?? null,
