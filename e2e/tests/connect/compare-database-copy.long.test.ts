@@ -231,7 +231,11 @@ withProgram("postgres", (program) => {
       "transforms.unwrap.type": "io.debezium.transforms.ExtractNewRecordState",
     });
     const copy = copyOf("flat", "created");
-    await createSink("flat", { ...routing("flat\\.shop\\.(.*)"), "table.name.format": "${topic}", "tasks.max": "2" }, copy);
+    await createSink(
+      "flat",
+      { ...routing("flat\\.shop\\.(.*)"), "table.name.format": "${topic}", "tasks.max": "2" },
+      copy,
+    );
     await untilStreaming(CONVERTERS.size + 1);
     await run(changes(seededRandom(SEED + 1), CHANGES_PER_PHASE));
     for (const table of copied) await expectEqual(table, copy, ["flat", "flat-created"]);
