@@ -177,12 +177,6 @@ class Pipeline implements AsyncDisposable {
     return this.redefine("totals", { aggregates: [...this.definition.aggregates, aggregate] });
   }
 
-  /** Waits until the last table says that it may be wrong, and runs the statement that the notice gives. */
-  async followAdvice(advice: RegExp): Promise<void> {
-    await expect.poll(() => this.#notices(), POLL).toMatch(advice);
-    await this.sql(advice.exec(await this.#notices())![1]!);
-  }
-
   kill(command: string): void {
     process.kill(childrenOf(this.cluster.ready.pid).find((child) => child.command.includes(command))!.pid, "SIGKILL");
   }
@@ -285,7 +279,9 @@ const STEPS: Readonly<Record<string, (pipeline: Pipeline) => Promise<unknown>>> 
   },
   async "add a column"(pipeline) {
     await pipeline.source.query("ALTER TABLE orders ADD COLUMN items int; UPDATE orders SET items = id % 5");
-    await pipeline.followAdvice(/another column.*?`(CREATE OR REPLACE .*?;)`/);
+    await expect
+      .poll(async () => (await post(pipeline.cluster, "/sql", "SELECT items FROM orders")).ok, POLL)
+      .toBe(true);
     await pipeline.redefine("sales", { columns: ["COALESCE(o.items, 0) AS items"] });
     await pipeline.addAggregate("SUM(items) AS items");
   },
