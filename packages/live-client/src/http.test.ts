@@ -32,10 +32,8 @@ test.each<[string, () => Promise<unknown>, object?]>([
   [`DELETE ${TOPIC}`, () => http.deleteTopic(NAME)],
   [`GET ${TOPIC}/config`, () => http.topicConfig(NAME)],
   [`PATCH ${TOPIC}/config`, () => http.setTopicConfig(NAME, BODY), BODY],
-  [`PATCH ${TOPIC}/config?dry_run=1`, () => http.previewTopicConfig(NAME, BODY), BODY],
   [`POST ${TOPIC}/records?acks=1`, () => http.produce(NAME, "[7]", { acks: 1 }), [7]],
-  [`DELETE ${TOPIC}/partitions/2/records?before=7`, () => http.deleteRecords(NAME, 2, 7)],
-  [`DELETE ${TOPIC}/records`, () => http.emptyTopic(NAME)],
+  ["POST /v1/brokers/2/stop?dry_run=1", () => http.preflight("broker", 2, "stop")],
   [`DELETE ${GROUP}`, () => http.deleteGroup(NAME)],
   [`GET ${TOPIC}/partitions/2/producers`, () => http.partitionProducers(NAME, 2)],
   [`GET ${TOPIC}/partitions/2/producers?open=1`, () => http.partitionProducers(NAME, 2, { open: true })],
@@ -51,10 +49,8 @@ test.each<[string, () => Promise<unknown>, object?]>([
 test.each<[string, (options: { dryRun: boolean }) => Promise<unknown>, object?]>([
   [`${GROUP}/offsets/reset`, (options) => http.resetOffsets(NAME, BODY, options), BODY],
   ["/v1/transactions/a%2Fb/abort", (options) => http.abortTransaction(NAME, options)],
-  [`${TOPIC}/partitions/2/producers/7/abort`, (options) => http.abortHanging(NAME, 2, 7, options)],
   ["/v1/reassignments", (options) => http.reassign(BODY, options), BODY],
   ["/v1/elections", (options) => http.electPreferredLeaders(options)],
-  ["/v1/brokers/2/stop", ({ dryRun }) => http[dryRun ? "preflight" : "control"]("broker", 2, "stop")],
 ])("POST %s is a dry run only on request", (path, call, body) => {
   for (const dryRun of [true, false]) void call({ dryRun });
   expect(requests.map(({ line, json }) => [line, json])).toEqual([

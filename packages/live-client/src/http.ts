@@ -1,20 +1,16 @@
 import type {
-  AbortHangingReply,
   AbortTransactionReply,
   ActionList,
   CancelledReassignments,
   ClusterReply,
   ConfigList,
   CreateTopicBody,
-  DeleteRecordsReply,
   ElectionReply,
   LeaderEpochsList,
-  EmptyTopicReply,
   LabelClusterBody,
   PartitionProducerList,
   PatchConfigBody,
   PreflightReport,
-  ProcessReply,
   ProcessAction,
   ReassignBody,
   ReassignmentPlan,
@@ -23,7 +19,6 @@ import type {
   ResetOffsetsReply,
   ServedClusterList,
   TopicDetail,
-  WouldChangeConfig,
 } from "@vitrine/api";
 import { type CallOptions, HttpCalls } from "./http-calls.ts";
 
@@ -77,21 +72,6 @@ export class HttpClient extends HttpCalls {
     await this.text("PATCH", `/topics/${encodeURIComponent(name)}/config`, { json: changes });
   }
 
-  /** A dry run of a config change, including the records that retention would delete. */
-  previewTopicConfig(name: string, changes: PatchConfigBody): Promise<WouldChangeConfig> {
-    return this.json("PATCH", `/topics/${encodeURIComponent(name)}/config`, { json: changes, query: { dry_run: 1 } });
-  }
-
-  deleteRecords(name: string, partition: number, before: number | "latest"): Promise<DeleteRecordsReply> {
-    const path = `/topics/${encodeURIComponent(name)}/partitions/${partition}/records`;
-    return this.json("DELETE", path, { query: { before } });
-  }
-
-  /** Deletes all records of a topic; the topic stays. */
-  emptyTopic(name: string): Promise<EmptyTopicReply> {
-    return this.json("DELETE", `/topics/${encodeURIComponent(name)}/records`);
-  }
-
   /** Resets an empty group's offsets. `ifMatch` is the `etag` from a preceding dry run. */
   resetOffsets(
     group: string,
@@ -117,17 +97,6 @@ export class HttpClient extends HttpCalls {
   partitionProducers(name: string, partition: number, { open = false } = {}): Promise<PartitionProducerList> {
     const query = open ? { open: 1 } : {};
     return this.json("GET", `/topics/${encodeURIComponent(name)}/partitions/${partition}/producers`, { query });
-  }
-
-  /** Ends a transaction that is open in one partition and known to no coordinator. */
-  abortHanging(
-    name: string,
-    partition: number,
-    producer: number,
-    { dryRun }: { readonly dryRun: boolean },
-  ): Promise<AbortHangingReply> {
-    const path = `/topics/${encodeURIComponent(name)}/partitions/${partition}/producers/${producer}/abort`;
-    return this.json("POST", path, { query: dryRun ? { dry_run: 1 } : {} });
   }
 
   /** With `dryRun`, this returns a plan that can be passed back as the body. */
@@ -162,9 +131,5 @@ export class HttpClient extends HttpCalls {
   /** Predicts the action's effect without running it. */
   preflight(kind: "broker" | "controller", id: number, verb: ProcessAction): Promise<PreflightReport> {
     return this.json("POST", `/${kind}s/${id}/${verb}`, { query: { dry_run: 1 } });
-  }
-
-  control(kind: "broker" | "controller", id: number, verb: ProcessAction): Promise<ProcessReply> {
-    return this.json("POST", `/${kind}s/${id}/${verb}`);
   }
 }

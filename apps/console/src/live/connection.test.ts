@@ -109,7 +109,9 @@ test("at an earlier time, pages read metadata as it was, and cannot write", asyn
   own.showPointInTime("-5m");
   for (const path of paths) await http.json("GET", path);
   await liveHttp.json("GET", "/brokers/2");
-  await expect(http.text("DELETE", "/topics/a")).rejects.toMatchObject({ problem: { status: 409 } });
+  await expect(http.text("DELETE", "/topics/a", { query: { dry_run: 1 } })).rejects.toMatchObject({
+    problem: { status: 409 },
+  });
   expect(page.requests.map(([request]) => request.slice(4))).toEqual([
     "/topics?limit=1&at=-5m",
     "/topics/a/config?at=-5m",

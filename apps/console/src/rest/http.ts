@@ -3,18 +3,19 @@ import { HttpClient } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
 import { pointInTimeStore, historicalReason } from "../live/point-in-time.ts";
 import { root } from "../url/root.ts";
+import type { ReadClient } from "./read-client.ts";
 
 /** Longer than the server's default timeout of 30 s, so that the server's error arrives first. */
 const timeoutMs = 40_000;
 
 /** A REST client for the page's origin, authenticated by the session cookie. It ignores historical views. */
-export const liveHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
+export const liveHttp: ReadClient = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
-/** The REST client for pages. In a historical view, it reads at that time and rejects writes. */
-export const http = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
+/** The REST client for pages. In a historical view, it reads at that time and rejects dry runs. */
+export const http: ReadClient = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
 
-/** Only for `useAction`, which hands it to an action's request. */
-export const actionHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
+/** Only for `useAction`, which hands it to an action's request. One that has started continues in a historical view. */
+export const actionHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
 /** The routes that accept `at`. */
 const historicalRoutes = /\/v1\/(cluster|brokers(\/\d+)?|topics(\/[^/?]+(\/config)?)?)(\?|$)/;
@@ -28,14 +29,15 @@ function fetchAtPointInTime(input: RequestInfo | URL, init?: RequestInit): Promi
   return sessionFetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(pointInTime.at)}`, init);
 }
 
+export const IN_THE_PAST = httpProblem({
+  status: 409,
+  slug: "in-the-past",
+  title: "Nothing was changed",
+  detail: historicalReason,
+});
+
 function readOnlyResponse(): Response {
-  const problem = httpProblem({
-    status: 409,
-    slug: "in-the-past",
-    title: "Nothing was changed",
-    detail: historicalReason,
-  });
-  return new Response(JSON.stringify(problem), {
+  return new Response(JSON.stringify(IN_THE_PAST), {
     status: 409,
     headers: { "content-type": "application/problem+json" },
   });

@@ -13,6 +13,5 @@ export const queryClient = new QueryClient({
       retry: (count, error) => count < 2 && (!(error instanceof ProblemError) || error.problem.retriable),
       retryDelay: (count) => 300 * 2 ** count,
     },
-    mutations: { retry: false },
   },
 });

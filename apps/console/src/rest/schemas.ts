@@ -55,7 +55,7 @@ export interface SchemaCheck {
 
 /** Checks whether a schema is compatible with the subject. Returns one message per incompatibility. */
 export function checkSchema(subject: string, body: SchemaBody): Promise<SchemaCheck> {
-  const path = `${registry}/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
+  const path = `${registry}/compatibility/subjects/${encodeURIComponent(subject)}/versions` as const;
   return http.json("POST", path, { json: body, query: { verbose: "true" } });
 }
 

@@ -3,9 +3,10 @@ import type { Problem } from "@vitrine/api";
 import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { useRef, useState } from "react";
 import { toast } from "sonner";
+import { pointInTimeStore } from "../live/point-in-time.ts";
 import { ignoreRepeats, isRepeatedClick } from "../ui/repeated-input.ts";
 import type { ActionId } from "./action-ids.ts";
-import { actionHttp } from "./http.ts";
+import { actionHttp, IN_THE_PAST } from "./http.ts";
 import { explain, fieldErrors } from "./problem-error.ts";
 import { statusOf } from "./use-polled.ts";
 import { type PreviewSource, usePreview } from "./use-preview.ts";
@@ -101,6 +102,7 @@ export function useAction<Result, Preview = undefined, Input = void>(
   };
   const send = async (input: Input) => {
     try {
+      if (pointInTimeStore.getState().pointInTime !== null) throw new ProblemError(IN_THE_PAST);
       setLast(succeeded(await request(actionHttp, preview.data as Preview, input)));
     } catch (error) {
       setLast(await failed(error));

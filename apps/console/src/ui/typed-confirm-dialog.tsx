@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { useState } from "react";
-import type { Action } from "../rest/use-action.ts";
+import type { ActionStatus } from "../rest/use-action.ts";
 import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
 import { ShellCommands } from "./shell-commands.tsx";
@@ -15,8 +15,7 @@ interface TypedConfirmDialogProps {
   confirm: string;
   /** Disables the confirm button with this reason, regardless of the input. */
   blocked?: string | null;
-  action?: Action;
-  mutation?: { readonly isPending: boolean; mutate: () => void };
+  action: ActionStatus & { readonly run: () => void };
   /** The equivalent curl command. */
   command: string;
   /** The equivalent Kafka CLI command. */
@@ -31,28 +30,9 @@ interface TypedConfirmDialogProps {
 
 /** Confirms an irreversible action: the user must type the resource's name. */
 export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
-  const {
-    name,
-    noun,
-    title,
-    description,
-    confirm,
-    blocked = null,
-    action,
-    mutation,
-    command,
-    testId,
-    children,
-    onClose,
-  } = props;
+  const { name, noun, title, description, confirm, blocked = null, action, command, testId, children, onClose } = props;
   const [typed, setTyped] = useState("");
-  const reason =
-    blocked ??
-    (typed.trim() !== name
-      ? `Type the name of the ${noun} first.`
-      : mutation?.isPending
-        ? "The request is in progress."
-        : null);
+  const reason = blocked ?? (typed.trim() === name ? null : `Type the name of the ${noun} first.`);
   return (
     <FormDialog
       onClose={onClose}
@@ -61,7 +41,7 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       testId={`${testId}-dialog`}
       submit={{ children: confirm, tone: "danger", disabledReason: reason, "data-testid": `${testId}-confirm` }}
       action={action}
-      onSubmit={() => (action ? action.run() : mutation?.mutate())}
+      onSubmit={action.run}
     >
       {children}
       <InputField

@@ -1,10 +1,11 @@
 import { type BrokerDrain, CREDENTIALS_WARNING, type DrainBody, type ReassignmentPlan } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
+import type { HttpClient } from "@vitrine/live-client";
 import { useState } from "react";
 import { toast } from "sonner";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
-import { http, liveHttp } from "../../rest/http.ts";
+import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useAction } from "../../rest/use-action.ts";
 import { statusOf } from "../../rest/use-polled.ts";
@@ -16,7 +17,7 @@ import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goa
 import { PlanError, PlanView, useForce } from "../reassign/plan-view.tsx";
 import { countOwn } from "../topics/hidden-topics.ts";
 
-const DRY_RUN = { dry_run: 1 };
+const DRY_RUN = { dry_run: 1 } as const;
 const POLL_MS = 1_000;
 const FAILED_POLLS_MAX = 60;
 
@@ -49,7 +50,7 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       const plan = await (removes
         ? http.json<ReassignmentPlan>("PUT", `/brokers/${broker}/drain`, { json: body })
         : http.reassign({ partitions, ...body }, { dryRun: false }));
-      void follow(broker, removes ? () => removeIfDrained(broker, body) : electIfMoved);
+      void follow(broker, removes ? () => removeIfDrained(http, broker, body) : () => electIfMoved(http));
       return plan;
     },
     done: (started) =>
@@ -113,20 +114,20 @@ async function follow(broker: number, step: () => Promise<boolean>): Promise<voi
   }
 }
 
-async function electIfMoved(): Promise<boolean> {
-  if ((await liveHttp.reassignments()).partitions > 0) return false;
-  await liveHttp.electPreferredLeaders({ dryRun: false });
+async function electIfMoved(http: HttpClient): Promise<boolean> {
+  if ((await http.reassignments()).partitions > 0) return false;
+  await http.electPreferredLeaders({ dryRun: false });
   return true;
 }
 
-async function removeIfDrained(broker: number, json: DrainBody): Promise<boolean> {
-  const { state } = await liveHttp.json<BrokerDrain>("GET", `/brokers/${broker}/drain`);
-  if (state === "stalled") await liveHttp.json("PUT", `/brokers/${broker}/drain`, { json });
+async function removeIfDrained(http: HttpClient, broker: number, json: DrainBody): Promise<boolean> {
+  const { state } = await http.json<BrokerDrain>("GET", `/brokers/${broker}/drain`);
+  if (state === "stalled") await http.json("PUT", `/brokers/${broker}/drain`, { json });
   if (state !== "drained") return state === "none";
-  await liveHttp.text("DELETE", `/brokers/${broker}`).catch(async (error: unknown) => {
+  await http.text("DELETE", `/brokers/${broker}`).catch(async (error: unknown) => {
     // After another removal, this broker has to stay.
-    const obstacle = await liveHttp.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN }).catch(statusOf);
-    if (obstacle === 409) await liveHttp.json("DELETE", `/brokers/${broker}/drain`);
+    const obstacle = await http.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN }).catch(statusOf);
+    if (obstacle === 409) await http.json("DELETE", `/brokers/${broker}/drain`);
     if (obstacle !== 404) throw error;
   });
   toast.success(`Broker ${broker} was removed`);

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import { settingError, settingValue, type TopicContext } from "../../../format/setting-labels.ts";
+import { readableSetting } from "../../../format/settings.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { useNoQuorumReason } from "../../../nodes/no-quorum.ts";
 import { curl } from "../../../rest/curl.ts";
@@ -69,6 +70,7 @@ export function EditConfigDialog({
   const { would_delete: loss = null, affected, limit = null, records = 0 } = save.preview ?? {};
   const lost = limit ?? records;
   const rejection = !reset && statusOf(save.previewError) === 422 ? explain(save.previewError).text : null;
+  const shown = (text: string | null) => (text ? readableSetting(name, text) || text : "none");
   const submitLabel = reset ? "Reset to default" : "Save";
   return (
     <FormDialog
@@ -88,7 +90,7 @@ export function EditConfigDialog({
     >
       {entry.value !== opened && !save.isPending && (
         <Notice tone="warn" testId="config-changed">
-          Another user has changed this setting from {opened || "none"} to {entry.value || "none"}.
+          Another user has changed this setting from {shown(opened)} to {shown(entry.value)}.
         </Notice>
       )}
       {reset ? (
