@@ -55,7 +55,7 @@ export function TabBar<Id extends string>({
           tabIndex={id === active ? 0 : -1}
           data-testid={`tab-${id}`}
           onClick={() => onSelect(id)}
-          className="h-9 shrink-0 whitespace-nowrap border-b-2 border-transparent px-2 text-sm sm:px-3 text-ink-2 hover:text-ink aria-selected:border-accent aria-selected:font-medium aria-selected:text-accent"
+          className="h-9 shrink-0 whitespace-nowrap border-b-2 border-transparent px-0.5 text-xs max-sm:grow sm:px-3 sm:text-sm text-ink-2 hover:text-ink aria-selected:border-accent aria-selected:font-medium aria-selected:text-accent"
         >
           {text}
         </button>
