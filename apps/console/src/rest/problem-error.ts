@@ -38,12 +38,12 @@ export function fieldErrors(
   return found;
 }
 
-const COMPARISONS: Record<string, string> = { ">=": "at least", "<=": "at most", ">": "more than", "<": "less than" };
+const COMPARISONS = new Map(Object.entries({ ">=": "at least", "<=": "at most", ">": "more than", "<": "less than" }));
 
 /** Turns a validator's "must be >= 1000" into "Must be at least 1,000." */
 function plainMessage(detail: string): string {
   return detail
-    .replace(/be ([<>]=?) (-?\d+)$/, (_, sign: string, bound) => `be ${COMPARISONS[sign]} ${formatInteger(+bound)}`)
+    .replace(/be ([<>]=?) (-?\d+)$/, (_, sign: string, bound) => `be ${COMPARISONS.get(sign)} ${formatInteger(+bound)}`)
     .replace(/^must be integer$/, "must be an integer")
     .replace(/^must match pattern .*/, "has an invalid format")
     .replace(/^(must|has|is|the|a) /, (word) => word[0]!.toUpperCase() + word.slice(1))

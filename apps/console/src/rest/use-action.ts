@@ -1,5 +1,6 @@
 import { useQueryClient } from "@tanstack/react-query";
 import type { Problem } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
 import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { useRef, useState } from "react";
 import { toast } from "sonner";
@@ -127,8 +128,10 @@ export function useAction<Result, Preview = undefined, Input = void>(
     isOutdated: last.isOutdated === true,
     result: last.result,
     error: last.error ?? null,
-    fieldError: (pointer) =>
-      last.rejected?.values[pointer] === fields[pointer] ? (last.rejected?.errors.get(pointer) ?? null) : null,
+    fieldError: (pointer) => {
+      const { errors, values = {} } = last.rejected ?? {};
+      return ownValue(values, pointer) === ownValue(fields, pointer) ? (errors?.get(pointer) ?? null) : null;
+    },
     reset: () => setLast((now) => (now.isPending ? now : {})),
   };
 }

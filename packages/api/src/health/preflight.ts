@@ -42,8 +42,8 @@ export interface PreflightInput {
 }
 
 /**
- * none: at most a follower is lost. notice: leaders move. warning: acks=all writes fail. danger: partitions go offline or the quorum is
- * lost.
+ * none: at most a follower is lost. notice: leaders move. warning: acks=all writes fail. danger: partitions go offline
+ * or the quorum is lost.
  */
 export type PreflightSeverity = "none" | "notice" | "warning" | "danger";
 

@@ -9,7 +9,7 @@ import {
   type ResetOffset,
   type ResetOffsetsBody,
 } from "@vitrine/api";
-import { type ActionChange, compareText } from "@vitrine/core";
+import { type ActionChange, compareText, ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
@@ -201,7 +201,7 @@ function requested(
     case "offset":
       return target.offset;
     case "offsets":
-      return target.offsets[at.topic]![at.partition]!;
+      return ownValue(target.offsets, at.topic)![at.partition]!;
     case "time":
       return at.byTime;
     case "shift":
