@@ -2,11 +2,19 @@
 import type { SinkRecord } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
 import type { ProgressStore } from "./progress-store.ts";
+import { checkTextIsKept } from "./reinterpreted-text.ts";
 import { type RowStep, keyOf, rowStep } from "./row-step.ts";
 import type { RowWriter } from "./row-writer.ts";
 import { type SinkOptions, StopError } from "./sink-options.ts";
 import type { Planned } from "./source-order.ts";
-import { type TableProgress, type Verdict, admitRow, admitTruncate, noteEmpty } from "./table-progress.ts";
+import {
+  type TableProgress,
+  type Verdict,
+  admitRow,
+  admitTruncate,
+  checkNameIsFree,
+  noteEmpty,
+} from "./table-progress.ts";
 import type { TableShapes, TargetTable } from "./table-shapes.ts";
 
 export interface BatchWriterParts {
@@ -55,12 +63,14 @@ export class BatchWriter {
 
   /** Returns what happened, in order. Changes that precede a truncate which is already applied are left out. */
   async write(planned: readonly Planned[]): Promise<readonly Written[]> {
-    const { shapes, rows, store, options } = this.#parts;
+    const { database, shapes, rows, store, options } = this.#parts;
+    const checksText = database.dialect === "postgresql" && !options.hasEarlierDefaults;
     const bound: Bound[] = [];
     for (const { record, change } of planned) {
       // A truncate counts even if its table does not exist: its other copies must not delete the rows that follow.
       const table = change.type === "truncate" ? undefined : (shapes.known(change) ?? (await shapes.prepare(change)));
       if (table !== null) bound.push({ record, change, step: table ? rowStep(change, record, table, options) : null });
+      if (table && checksText && change.event.isChange) checkTextIsKept(change, table);
     }
     this.#checkProgressIsStored(bound);
     let targets: ReadonlyMap<string, Target> = new Map();
@@ -166,6 +176,7 @@ export class BatchWriter {
         const truncate = { connector, original, source, sentMs, id, mayDeleteHistory: options.truncates === true };
         return admitTruncate(progress, truncate, options.hasEarlierDefaults) ? "new" : "obsolete";
       }
+      if (!options.hasEarlierDefaults) checkNameIsFree(progress, source, change.table);
       // Constraints and triggers would notice the earlier states that a repeat passes through.
       const isRepeatable = !isAppended(step) && step.kept.length === 0 && !step.table.isOrderSensitive;
       const kind = {

@@ -60,3 +60,35 @@ test("if an existing JSONB column rejects a json value, the error has the statem
   await (await sinkTask(debeziumJdbcSink, db.url, TABLE)).put(...records);
   expect(await db.rows("SELECT v FROM t")).toEqual([String.raw`"\u0000"`]);
 });
+
+describe("a source column that has become text (IO49a)", () => {
+  test.each([
+    ["int", "-7", "007"],
+    ["numeric", "12.50", "1e2"],
+    ["float8", "1e+20", "+5"],
+    ["bool", "true", "no"],
+    ["timestamptz", "2024-03-15 10:00:00+00", "today"],
+    ["time", "10:00:00", "allballs"],
+    ["interval", "1 day 02:00:00", "1 hour"],
+    ["uuid", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11"],
+    ["jsonb", String.raw`{"z": [1.10, null], "10": "\n", "é": {}}`, '{"a": 1, "a": 3}'],
+    ["jsonb", "100", "1e2"],
+    ["int[]", "{7,NULL}", "{7,007}"],
+  ])("a %s column takes %s, and %s stops the task until it is altered", async (type, kept, changed) => {
+    const db = await postgresDatabase(server, `CREATE TABLE t (id int PRIMARY KEY, v ${type})`);
+    const columns = ["id int4 NOT NULL", type.endsWith("[]") ? "v text[]" : "v text"];
+    const [first, second] = inserts(
+      columns,
+      [
+        ["1", kept],
+        ["2", changed],
+      ],
+      false,
+    );
+    const sink = await sinkTask(debeziumJdbcSink, db.url, TABLE);
+    await sink.put(first!);
+    await db.run(/run (.*) and restart/.exec(await fatalMessage(sink.put(second!)))![1]!);
+    await (await sinkTask(debeziumJdbcSink, db.url, TABLE)).put(second!);
+    expect(await db.rows("SELECT v FROM t ORDER BY id")).toEqual([kept, changed]);
+  });
+});
