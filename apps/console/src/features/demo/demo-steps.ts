@@ -91,16 +91,18 @@ async function findStreams({ sourceStream, sourceTopic, resultStream, resultTopi
 }
 
 async function createStreams(names: DemoNames, http: HttpClient): Promise<void> {
-  for (const { name, isOwn } of await findStreams(names)) if (!isOwn) throw nameTaken("stream", name);
+  const streams = await findStreams(names);
+  for (const { name, isOwn } of streams) if (!isOwn) throw nameTaken("stream", name);
   const { sourceStream, sourceTopic, resultStream, resultTopic } = names;
   const query = (await find<SqlCatalog>("/sql/catalog"))?.queries.find(({ sink }) => sink === resultStream);
   if (query?.state === "ERROR") throw new Error(`The query ${query.id} has failed: ${query.error}`);
   if (query?.state === "PAUSED") await runStatement(http, `RESUME ${query.id};`);
   if (query !== undefined) return;
-  // The stream outlasts a terminated query, so IF NOT EXISTS would start none.
+  // The stream outlasts a terminated query, so IF NOT EXISTS would start none. Its successor must not repeat orders.
+  const start = streams.some(({ name }) => name === resultStream) ? "SET 'auto.offset.reset' = 'latest';\n" : "";
   await runStatement(
     http,
-    `CREATE STREAM IF NOT EXISTS ${sourceStream} (orderid INT, itemid STRING, orderunits DOUBLE)
+    `${start}CREATE STREAM IF NOT EXISTS ${sourceStream} (orderid INT, itemid STRING, orderunits DOUBLE)
   WITH (KAFKA_TOPIC = '${sourceTopic}', VALUE_FORMAT = 'JSON');
 CREATE OR REPLACE STREAM ${resultStream} WITH (KAFKA_TOPIC = '${resultTopic}') AS
   SELECT * FROM ${sourceStream} WHERE orderunits >= 5;`,
