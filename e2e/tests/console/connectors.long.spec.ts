@@ -52,8 +52,11 @@ test("a connector is created in the form and paused with a preview, and its dead
   await page.getByTestId("dead-letter-send").click();
   // The resent record is still invalid, so it becomes a dead letter again.
   await expect(page.getByTestId("dead-letter")).toHaveCount(2, SOON);
-  await expect(page.getByTestId("dead-letter").first()).toContainText("lines-0@3");
-  await expect(page.getByTestId("connector-failed-record")).toHaveText("lines-0 @ 3", SOON);
+  // The markers of the source's transactions have offsets too.
+  const { records } = await cluster.json<{ records: { offset: number }[] }>("/topics/lines/records?offset=earliest");
+  expect(records).toHaveLength(4);
+  await expect(page.getByTestId("dead-letter").first()).toContainText(`lines-0@${records[3]!.offset} `);
+  await expect(page.getByTestId("connector-failed-record")).toHaveText(`lines-0 @ ${records[3]!.offset}`, SOON);
   await page.reload();
   await expect(page.getByTestId("dead-letter")).toHaveText([/Resend$/, /resent$/]);
 
