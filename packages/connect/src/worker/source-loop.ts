@@ -23,7 +23,7 @@ const WAITING_MAX = 1_000;
 const LINGER_MS = 50;
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 const WITHOUT_TRANSACTIONS =
-  "Sources use transactions; if this cluster or user cannot, set exactly.once.source.support=disabled on the worker";
+  "If the brokers are healthy, allow the worker to use transactions, or give it exactly.once.source.support=disabled";
 
 /** Resolves when the task has stopped and its records are written. */
 export async function runSource(runtime: TaskRuntime): Promise<void> {
