@@ -1,4 +1,4 @@
-/** Connectors lose no records when a worker, brokers or the database are down. Duplicates are counted. */
+/** Connectors lose and repeat no record when a worker, brokers or the database are down. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import { withProgram } from "../../fixtures/connect/connector-servers.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
 import { type OtherServer, startPostgres } from "../../fixtures/connect/other-servers.ts";
 import { createTopic, describeTopic, produce } from "../../fixtures/cluster/topics.ts";
+import { readAll } from "../../fixtures/workloads/write-load.ts";
 
 /** Twice the session timeout of workers and sink consumers. The connectors' longest backoff is scaled to match. */
 const OUTAGE_MS = 20_000;
@@ -21,8 +22,7 @@ const BACKOFF = { "errors.retry.delay.max.ms": String(OUTAGE_MS) };
 const CLUSTER_OUTAGE_MS = 60_000;
 const BACK_MS = 120_000;
 const EVERY_MS = 20;
-/** Bounds the duplicates after a crash. Source and sink offsets are each committed once a second, plus a margin. */
-const IN_FLIGHT_MAX = (2 * 2_500) / EVERY_MS;
+const NO_DUPLICATES = { linesInTopic: 0, linesInFile: 0, changesInTopic: 0 };
 const CHANGES = "shop.public.numbers";
 const KEYS = { "key.converter": "Json", "key.converter.schemas.enable": "false" };
 
@@ -134,8 +134,11 @@ withProgram("postgres", (program) => {
   });
 
   const lines = () => readFileSync(outFile, "utf8").trimEnd().split("\n").map(Number);
-  const countOf = async (topic: string) =>
-    (await describeTopic(cluster, topic)).partitions.reduce((sum, { high_watermark: end }) => sum + end!, 0);
+  /** The committed records. Offsets would also count transaction markers and aborted records. */
+  async function countOf(topic: string): Promise<number> {
+    const { partitions } = await describeTopic(cluster, topic);
+    return (await Array.fromAsync(partitions.keys(), (partition) => readAll(cluster, topic, partition))).flat().length;
+  }
 
   /** Waits until everything written has arrived, and counts the duplicates. */
   async function settle() {
@@ -170,13 +173,11 @@ withProgram("postgres", (program) => {
     await pause(outageMs);
     await end();
     const after = await settle();
-    const duplicated = {
+    return {
       linesInTopic: after.linesInTopic - before.linesInTopic,
       linesInFile: after.linesInFile - before.linesInFile,
       changesInTopic: after.changesInTopic - before.changesInTopic,
     };
-    console.log(`came twice: ${JSON.stringify(duplicated)}`);
-    return duplicated;
   }
 
   const kill = async (broker: number) => expect((await cluster.control(`/brokers/${broker}/kill`)).status).toBe(200);
@@ -220,23 +221,19 @@ withProgram("postgres", (program) => {
       () => server.end("SIGKILL"),
       () => server.start(),
     );
-    expect(duplicated).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
+    expect(duplicated).toEqual(NO_DUPLICATES);
   });
 
-  test(
-    "when a worker dies the other takes over, and only in-flight records are duplicated",
-    { timeout: 300_000 },
-    async () => {
-      const { body } = await workers[0]!.client.request("GET", "/connectors/lines/status");
-      const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
-      const victim = workers.find((worker) => worker.hasId(owner))!;
-      const duplicated = await duplicatesOfOutage(
-        () => victim.end("SIGKILL"),
-        () => victim.start(),
-      );
-      for (const count of Object.values(duplicated)) expect(count).toBeLessThanOrEqual(IN_FLIGHT_MAX);
-    },
-  );
+  test("when a worker dies the other takes over, and nothing is duplicated", { timeout: 300_000 }, async () => {
+    const { body } = await workers[0]!.client.request("GET", "/connectors/lines/status");
+    const { worker_id: owner } = (body as { tasks: { worker_id: string }[] }).tasks[0]!;
+    const victim = workers.find((worker) => worker.hasId(owner))!;
+    const duplicated = await duplicatesOfOutage(
+      () => victim.end("SIGKILL"),
+      () => victim.start(),
+    );
+    expect(duplicated).toEqual(NO_DUPLICATES);
+  });
 
   test("an outage of each broker in turn duplicates nothing", { timeout: 300_000 }, async () => {
     const ids = cluster.ready.brokers.map(({ id }) => id);
@@ -251,20 +248,16 @@ withProgram("postgres", (program) => {
         }
       },
     );
-    expect(duplicated).toEqual({ linesInTopic: 0, linesInFile: 0, changesInTopic: 0 });
+    expect(duplicated).toEqual(NO_DUPLICATES);
   });
 
-  test(
-    "an outage of all brokers loses nothing, and only in-flight records are duplicated",
-    { timeout: 300_000 },
-    async () => {
-      const ids = cluster.ready.brokers.map(({ id }) => id);
-      const duplicated = await duplicatesOfOutage(
-        () => Promise.all(ids.map((id) => kill(id))),
-        () => Promise.all(ids.map((id) => restart(id))),
-        CLUSTER_OUTAGE_MS,
-      );
-      for (const count of Object.values(duplicated)) expect(count).toBeLessThanOrEqual(IN_FLIGHT_MAX);
-    },
-  );
+  test("an outage of all brokers loses and duplicates nothing", { timeout: 300_000 }, async () => {
+    const ids = cluster.ready.brokers.map(({ id }) => id);
+    const duplicated = await duplicatesOfOutage(
+      () => Promise.all(ids.map((id) => kill(id))),
+      () => Promise.all(ids.map((id) => restart(id))),
+      CLUSTER_OUTAGE_MS,
+    );
+    expect(duplicated).toEqual(NO_DUPLICATES);
+  });
 });
