@@ -27,9 +27,24 @@ test.each([
 test("a topic name is valid, and two columns never become one field", () => {
   const { rules, config } = contextOf({ "topic.delimiter": "-" });
   expect(tableShape({ ...TABLE_NAME, name: "a b$", columns: [], key: [] }, rules, config).topic).toBe(
-    "shop-public-a_b_",
+    "shop-public-a_b__5251057a",
   );
   expect(() => shapeOf(["id int4", "a-b text", "a+b text"], { "field.name.adjustment.mode": "avro" })).toThrow("a_b");
+});
+
+test("tables whose names a topic cannot have get distinct topics, unless Debezium's are asked for (IO53a)", () => {
+  const names = ["public/订单", "public/客户", "public/__", "public/a b", "public/a_b", "a.b/c", "a/b.c"];
+  const topicsWith = (settings: Settings) => {
+    const { rules, config } = contextOf(settings);
+    return names.map((one) => {
+      const [schema = "", name = ""] = one.split("/");
+      return tableShape({ ...TABLE_NAME, schema, name, columns: [], key: [] }, rules, config).topic;
+    });
+  };
+  expect(new Set(topicsWith({})).size).toBe(names.length);
+  expect(topicsWith({})).toEqual(expect.arrayContaining(["shop.public.__", "shop.public.a_b", "shop.a.b.c"]));
+  for (const settings of [EARLIER, { "topic.naming.strategy": "io.debezium.schema.SchemaTopicNamingStrategy" }])
+    expect([...new Set(topicsWith(settings))]).toEqual(["shop.public.__", "shop.public.a_b", "shop.a.b.c"]);
 });
 
 test("a key keeps the columns that the value leaves out, in the order of the setting (IO56)", () => {

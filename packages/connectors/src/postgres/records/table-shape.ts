@@ -1,4 +1,5 @@
 /** The topic, key fields and value fields of a table under a connector's settings. */
+import { hash } from "node:crypto";
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { unavailableValue } from "../../unavailable-value.ts";
 import { type CaptureRules, qualifiedName } from "./capture-rules.ts";
@@ -56,8 +57,7 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
     throw new Error(
       `two columns of ${qualifiedName(table)} become the field ${clash.name}; use field.name.adjustment.mode=avro_unicode`,
     );
-  const parts = [topicPrefix(config), table.schema, table.name];
-  const topic = parts.join(config["topic.delimiter"]).replaceAll(/[^\w.-]/g, "_");
+  const topic = topicOf(table, config);
   return {
     table,
     topic,
@@ -65,6 +65,17 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
     key: keyNames.flatMap((name) => field(name, true)),
     value,
   };
+}
+
+/**
+ * Debezium replaces what a topic's name cannot have with underscores, so "订单" and "客户" would share a topic, as would
+ * "a.b".c and a."b.c". Such names end with a hash, which does not depend on which other tables exist (IO53a).
+ */
+function topicOf({ schema, name }: TableDescription, config: PostgresSourceConfig): string {
+  const topic = [topicPrefix(config), schema, name].join(config["topic.delimiter"]).replaceAll(/[^\w.-]/g, "_");
+  if (hasEarlierDefaults(config) || config["topic.naming.strategy"]) return topic;
+  if (/^[\w-]+$/.test(schema) && /^[\w.-]+$/.test(name)) return topic;
+  return `${topic}_${hash("sha256", `${schema}\0${name}`).slice(0, 8)}`;
 }
 
 function plainField(column: TableColumn, kind: ValueKind, config: PostgresSourceConfig) {
