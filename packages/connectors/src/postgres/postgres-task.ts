@@ -34,6 +34,9 @@ const UNDEFINED_OBJECT = "42704";
 
 type Streaming = Extract<Session, { stream: unknown }>;
 
+/** PostgreSQL can be read, but a table's copies cannot follow it. */
+class CopyError extends Error {}
+
 export class PostgresSourceTask implements SourceTask {
   #config: PostgresSourceConfig;
   readonly #rules: CaptureRules;
@@ -113,6 +116,7 @@ export class PostgresSourceTask implements SourceTask {
       return this.#config["legacy.types.enabled"] ? records.map(markedLegacy) : records;
     } catch (error) {
       await this.#disconnect();
+      if (error instanceof CopyError) throw error;
       const message = `cannot read ${this.#source}: ${(error as Error).message || codeOf(error)}${hintFor(error)}`;
       throw new (isTransient(error) ? RetriableError : Error)(message, { cause: error });
     }
@@ -232,7 +236,7 @@ export class PostgresSourceTask implements SourceTask {
       const { failure, hasChanged } = this.#keeper;
       // A repair's number must be stored before the error names it.
       if (failure !== null && hasChanged) break;
-      if (failure !== null) throw new Error(failure);
+      if (failure !== null) throw new CopyError(failure);
       if (this.#watch.waitMs === 0) {
         // They share a connection, and a pause may have left a chunk query running.
         if (this.#watch.isReading) this.#snapshots?.discardChunk();
