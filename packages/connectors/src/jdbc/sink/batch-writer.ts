@@ -1,6 +1,7 @@
 /** Writes changes, and the progress of their tables, in one transaction (IO40, IO41a, IO42b). */
 import type { SinkRecord } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
+import { type TimedKey, admitName, admitTypes, hasEarlierKey, noteKey, noteKeyChange } from "./feed-shape.ts";
 import type { ProgressStore } from "./progress-store.ts";
 import { checkTextIsKept } from "./reinterpreted-text.ts";
 import { type RowStep, keyOf, rowStep } from "./row-step.ts";
@@ -13,6 +14,7 @@ import {
   admitRow,
   admitTruncate,
   checkNameIsFree,
+  locate,
   noteEmpty,
 } from "./table-progress.ts";
 import type { TableShapes, TargetTable } from "./table-shapes.ts";
@@ -56,6 +58,8 @@ export class BatchWriter {
   readonly #parts: BatchWriterParts;
   /** The targets that this connection has written. */
   readonly #seen = new Set<string>();
+  /** By table and topic, the key with which a table is written again (IO49c). */
+  readonly #newKeys = new Map<string, ReadonlyMap<string, TimedKey>>();
 
   constructor(parts: BatchWriterParts) {
     this.#parts = parts;
@@ -67,6 +71,11 @@ export class BatchWriter {
     const checksText = database.dialect === "postgresql" && !options.hasEarlierDefaults;
     const bound: Bound[] = [];
     for (const { record, change } of planned) {
+      // Before the table is created, which must not get the earlier key.
+      const newKey = (this.#newKeys.get(change.table) ?? (await this.#readNewKeys(change.table))).get(
+        record.original.topic,
+      );
+      if (newKey !== undefined && hasEarlierKey(change, record.original, newKey)) continue;
       // A truncate counts even if its table does not exist: its other copies must not delete the rows that follow.
       const table = change.type === "truncate" ? undefined : (shapes.known(change) ?? (await shapes.prepare(change)));
       if (table !== null) bound.push({ record, change, step: table ? rowStep(change, record, table, options) : null });
@@ -91,6 +100,33 @@ export class BatchWriter {
   forget(): void {
     this.#parts.shapes.forget();
     this.#seen.clear();
+    this.#newKeys.clear();
+  }
+
+  /** For a change whose key the table lacks: the fix if the source has changed its key, otherwise null. */
+  async noteKeyChange({ record: { original }, change }: Planned): Promise<string | null> {
+    const { shapes, rows, store, connector } = this.#parts;
+    if (store.missingGrant !== null) return null;
+    const id = store.targetOf(shapes.parts(change.table));
+    return rows.inTransaction(async () => {
+      const progress = await store.lock(id);
+      const fix = noteKeyChange(locate(progress, { connector, original }).feed, change, original);
+      if (fix !== null) await store.store(id, progress);
+      return fix;
+    });
+  }
+
+  async #readNewKeys(name: string): Promise<ReadonlyMap<string, TimedKey>> {
+    const { shapes, store, connector } = this.#parts;
+    const keys = new Map<string, TimedKey>();
+    for (const { connector: writer, topic, keyChange } of (await store.read(store.targetOf(shapes.parts(name))))
+      .feeds) {
+      if (writer !== connector || keyChange === undefined) continue;
+      // A table that has kept its rows needs every change.
+      if (keyChange.isRebuilt || (await shapes.read(name)) === null) keys.set(topic, keyChange);
+    }
+    this.#newKeys.set(name, keys);
+    return keys;
   }
 
   /** Upserts and deletes end in the right state however often they are applied, so they need no progress. */
@@ -169,7 +205,7 @@ export class BatchWriter {
 
   /** A truncate that is not to be applied is obsolete. */
   #admit(progress: TableProgress, { record: { original }, change, step }: Bound): Verdict {
-    const { connector, options, assignedMs } = this.#parts;
+    const { connector, database, options, assignedMs } = this.#parts;
     const { table: source, sentMs, truncateId: id } = change.event;
     try {
       if (step === null) {
@@ -187,7 +223,15 @@ export class BatchWriter {
         isSnapshot: change.event.op === "r",
       };
       const row = { connector, original, source, sentMs, assignedMs: assignedMs(), ...kind };
-      return admitRow(progress, row, options.hasEarlierDefaults);
+      const verdict = admitRow(progress, row, options.hasEarlierDefaults);
+      if (verdict === "obsolete" || verdict === "repeat") return verdict;
+      const { feed } = locate(progress, row);
+      if (!options.hasEarlierDefaults) admitName(progress.feeds, feed, change, options.tableFormat);
+      if (verdict === "new" && change.event.isChange) {
+        admitTypes(feed, change, step.table, database);
+        noteKey(feed, change, original);
+      }
+      return verdict;
     } catch (error) {
       if (!(error instanceof StopError)) throw error;
       const at = `${original.topic}-${original.partition}@${original.offset}`;

@@ -1,5 +1,6 @@
 /** Recognizes a change event that was rejected because its table has not followed a migration of the source (IO49). */
 import { type Database, quoted } from "../database.ts";
+import type { FieldType } from "../field-type.ts";
 import type { Cell, RowChange } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 import type { TargetColumn, TargetTable } from "./table-shapes.ts";
@@ -38,9 +39,20 @@ export async function migrationFor(
     const current = `${SQL_TYPES.get(column.type)}${column.isArray ? "[]" : ""}`;
     const wanted = database.columnType(cell.type.kind, cell.type.isArray);
     if (wanted !== current && !(await accepts(database, column, current, cell)))
-      return `${alter(column.name)} TYPE ${wanted} USING ${quoted(column.name)}::${wanted}`;
+      return retypeStatement(database, table, column, cell.type);
   }
   return null;
+}
+
+export function retypeStatement(database: Database, table: TargetTable, column: TargetColumn, type: FieldType): string {
+  const [name, wanted] = [quoted(column.name), database.columnType(type.kind, type.isArray)];
+  return `ALTER TABLE ${table.sqlName} ALTER COLUMN ${name} TYPE ${wanted} USING ${name}::${wanted}`;
+}
+
+/** Whether the column has a type that the sink creates, and stores what a text means instead of the text. */
+export function parsesText(dialect: Database["dialect"], { type }: TargetColumn): boolean {
+  if (dialect === "sqlite") return /int|real|floa|doub|numeric|decimal|bool/.test(type);
+  return SQL_TYPES.has(type) || type === "point" || type === "varbit";
 }
 
 async function accepts(database: Database, column: TargetColumn, type: string, cell: Cell): Promise<boolean> {

@@ -61,7 +61,7 @@ export class ProgressStore {
   targetOf(parts: readonly string[]): string {
     const { schema } = this.#location;
     if (this.#database.dialect === "sqlite") return parts.join(".").toLowerCase();
-    return [schema, ...parts].slice(-2).join(".");
+    return [schema ?? "", ...parts].slice(-2).map(clipped).join(".");
   }
 
   /** Until the transaction ends, other tasks wait here, including one that was replaced and is still writing. */
@@ -72,6 +72,15 @@ export class ProgressStore {
       ON CONFLICT (target) DO UPDATE SET target = excluded.target RETURNING progress`;
     const [row] = await this.#database.query(sql, [target]).catch(this.#fail);
     return JSON.parse(row![0] as string) as TableProgress;
+  }
+
+  /** Without the lock. */
+  async read(target: string): Promise<TableProgress> {
+    const { sqlName } = this.#location;
+    if (sqlName === null) return JSON.parse(this.#unstored.get(target) ?? NONE) as TableProgress;
+    const sql = `SELECT progress FROM ${sqlName} WHERE target = ${this.#database.placeholder(0)}`;
+    const [row] = await this.#database.query(sql, [target]).catch(this.#fail);
+    return JSON.parse((row?.[0] ?? NONE) as string) as TableProgress;
   }
 
   /** Call it before the commit. */
@@ -94,6 +103,9 @@ export class ProgressStore {
     throw new RetriableError(`the sink's progress cannot be stored: ${error.message}`, { cause: error });
   };
 }
+
+/** PostgreSQL ignores what follows the last whole character within 63 bytes of a name. */
+const clipped = (name: string) => name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(63)).read);
 
 async function setUp(database: Database): Promise<Location> {
   if (database.dialect === "sqlite") {

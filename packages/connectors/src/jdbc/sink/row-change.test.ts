@@ -39,6 +39,7 @@ test.each(["c", "u", "r"])("the operation %s writes the wanted fields of its new
   expect(changeOf(event(op, 1, { n: 2, large: "?", unwanted: 3 }, { lsn: 7 }))).toEqual({
     type: "write",
     table: "t",
+    givenTable: "t",
     insertMode: "upsert",
     keyMode: "record_key",
     isAmbiguous: false,

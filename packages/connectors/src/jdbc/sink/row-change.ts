@@ -42,6 +42,8 @@ export interface Cell {
 export interface RowChange {
   readonly type: "write" | "delete" | "truncate";
   readonly table: string;
+  /** The name as the settings and transforms give it, before the sink replaces its dots. */
+  readonly givenTable: string;
   readonly insertMode: InsertMode;
   readonly keyMode: KeyMode;
   /** It has a key, but nothing says whether it replaces the key's earlier record. */
@@ -92,7 +94,7 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
   const type = changeTypeOf(event, options);
   if (type === null) return null;
   const source = envelope?.["source"] ?? null;
-  const table = tableOf(record, source, options);
+  const table = tableOf(record, source, options.tableFormat, options.topicInName);
   if (table === null) return null;
 
   const format = formatOf(record, envelope);
@@ -109,6 +111,7 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
   return {
     type,
     table,
+    givenTable: tableOf(record, source, options.tableFormat, String)!,
     insertMode,
     keyMode,
     isAmbiguous: modes.isAmbiguous,
@@ -236,8 +239,12 @@ function isEnvelope({ schema, value }: SchemaAndValue): boolean {
   return typeof value["op"] === "string" && isMembers(value["source"] ?? null) && "after" in value;
 }
 
-function tableOf(record: SinkRecord, source: ConnectValue, options: SinkOptions): string | null {
-  const { tableFormat, topicInName } = options;
+function tableOf(
+  record: SinkRecord,
+  source: ConnectValue,
+  tableFormat: string,
+  topicInName: SinkOptions["topicInName"],
+): string | null {
   if (!tableFormat.includes("${")) return tableFormat;
   // A tombstone has no source, and follows a delete event that has one.
   if (record.value.value === null && tableFormat.includes("${source.")) return null;

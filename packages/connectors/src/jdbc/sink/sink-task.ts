@@ -133,22 +133,32 @@ export class JdbcSinkTask implements SinkTask {
       else if (rejection instanceof StopError) throw rejection;
       else if (change.type === "truncate") throw rejectionOf(change, rejection);
       else {
-        await this.#failIfOutdated(target, change, rejection);
+        await this.#failIfOutdated(target, unit[0]!, rejection);
         await this.#report(record, rejectionOf(change, rejection));
       }
     }
   }
 
   /** Later changes of the table would be rejected too, so `errors.tolerance` must not skip this one (IO49). */
-  async #failIfOutdated({ database, shapes }: Target, change: RowChange, rejection: Error): Promise<void> {
+  async #failIfOutdated({ database, shapes, writer }: Target, planned: Planned, rejection: Error): Promise<void> {
+    const { change } = planned;
+    const fail = async (error: unknown) => {
+      await this.stop();
+      throw databaseError(this.#options.connection.address, "cannot be written", error);
+    };
     const isOutdated = rejection instanceof MissingColumnError || lacksKey(rejection);
+    const keyFix = isOutdated && change.event.isChange ? await writer.noteKeyChange(planned).catch(fail) : null;
+    if (keyFix !== null) {
+      const rename =
+        rejection instanceof MissingColumnError ? ". Or, if the source renamed a column, rename it here too" : "";
+      throw new Error(`the table ${quoted(change.table)} cannot follow, because ${keyFix}${rename}`, {
+        cause: rejection,
+      });
+    }
     if (isOutdated && change.origin === "envelope") throw rejectionOf(change, rejection);
     const table = shapes.known(change);
     if (table === undefined) return;
-    const statement = await migrationFor(database, table, change, rejection).catch(async (error: unknown) => {
-      await this.stop();
-      throw databaseError(this.#options.connection.address, "cannot be written", error);
-    });
+    const statement = await migrationFor(database, table, change, rejection).catch(fail);
     if (statement === null) return;
     const { message } = rejectionOf(change, rejection);
     throw new Error(`${message}; the source's column differs, so run ${statement} and restart the task`);

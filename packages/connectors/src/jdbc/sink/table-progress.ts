@@ -16,6 +16,7 @@
  * decide only this, and the task stops if they contradict the order of the records.
  */
 import type { TopicOffset } from "@vitrine/connect/plugin";
+import type { FeedShape } from "./feed-shape.ts";
 import { StopError } from "./sink-options.ts";
 
 /** Stored as JSON, so later releases must read it. */
@@ -24,7 +25,7 @@ export interface TableProgress {
 }
 
 /** What one connector has written to the table from one topic. */
-interface Feed {
+interface Feed extends FeedShape {
   readonly connector: string;
   readonly topic: string;
   topicId: string | null;
@@ -99,8 +100,10 @@ const IN_ONE_PARTITION =
 export function noteEmpty(progress: TableProgress): void {
   for (const feed of progress.feeds) {
     const partitions = Object.values(feed.partitions);
-    if (!partitions.some(({ hasRow }) => hasRow)) continue;
-    for (const at of partitions) at.lostOffset = Math.max(at.lostOffset, at.appliedOffset);
+    // The rows with the earlier key are not written again (IO49c).
+    if (feed.keyChange?.isRebuilt === false) feed.keyChange.isRebuilt = true;
+    else if (partitions.some(({ hasRow }) => hasRow))
+      for (const at of partitions) at.lostOffset = Math.max(at.lostOffset, at.appliedOffset);
   }
   forgetRows(progress);
 }
@@ -110,6 +113,7 @@ function forgetRows({ feeds }: TableProgress): void {
   for (const feed of feeds) {
     feed.sources = [];
     feed.hasHistory = false;
+    delete feed.naming;
     for (const at of Object.values(feed.partitions)) {
       at.appliedOffset = at.lastOffset = at.finalOffset = at.writtenMs = -1;
       at.hasRow = false;
@@ -218,7 +222,10 @@ function obstacleTo({ feeds }: TableProgress, feed: Feed, truncate: TruncateArri
   return null;
 }
 
-function locate({ feeds }: TableProgress, { connector, original }: Arrival): { feed: Feed; at: PartitionProgress } {
+export function locate(
+  { feeds }: TableProgress,
+  { connector, original }: Pick<Arrival, "connector" | "original">,
+): { feed: Feed; at: PartitionProgress } {
   const { topic, topicId = null, partition } = original;
   const ofTopic = () => ({ topicId, truncateIds: [], truncate: null, partitions: {} });
   let feed = feeds.find((one) => one.topic === topic && one.connector === connector);
