@@ -108,3 +108,15 @@ test("a table that was never sent stops nothing, and a first start that fails le
   const task = await after(["INSERT INTO t VALUES (2)"]);
   expect([await task.next(), task.problems.length]).toEqual([["c t 2"], 1]);
 });
+
+test("a renamed table is read into its new topic, and neither it nor a dropped one is truncated", async () => {
+  await db.run(tables("t", "u"));
+  const task = await after(["DROP TABLE u; ALTER TABLE t RENAME TO v"]);
+  expect([await task.next(), task.problems]).toEqual([["r v 1"], []]);
+});
+
+test("a renamed key column fails the task, without blaming the connection", async () => {
+  await db.run(tables("t"));
+  const task = await after(["ALTER TABLE t RENAME id TO no"]);
+  await expect(task.next()).rejects.toThrow(/^copies of public.t cannot follow, because .*from \(id\) to \(no\)/);
+});
