@@ -51,6 +51,6 @@ test("schema versions are compared, a new one is checked before registration, an
   await ui.open("/topics/_schemas");
   await ui.choose("topic-menu", "delete-topic");
   await page.getByTestId("delete-topic-typed").fill("_schemas");
-  await page.getByTestId("delete-topic-confirm").click();
   await expect(page.getByText("vitrine topics delete _schemas --force")).toBeVisible();
+  await expect(page.getByTestId("delete-topic-confirm")).toBeDisabled();
 });

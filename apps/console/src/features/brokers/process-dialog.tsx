@@ -37,21 +37,24 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
   const [typed, setTyped] = useState("");
   // Starting a stopped process cannot reduce availability, so it needs no preflight check.
   const isStart = action === "restart" && (node.state === "down" || node.state === "stopped");
-  const control = useAction<unknown, PreflightOutcome>({
+  const control = useAction<unknown, PreflightOutcome | undefined>({
     id: "node.control",
-    preview: {
-      key: [noun, node.id, action, isStart || isGuest],
-      // A failed check must not keep the user from repairing the cluster.
-      read: async () =>
-        isStart || isGuest
-          ? {}
-          : http.preflight(noun, node.id, action).then(
+    ...(!isStart &&
+      !isGuest && {
+        preview: {
+          key: [noun, node.id, action],
+          // A failed check must not keep the user from repairing the cluster.
+          read: () =>
+            http.preflight(noun, node.id, action).then(
               (report) => ({ report }),
               (error: unknown) => ({ error }),
             ),
+        },
+      }),
+    request: (http, confirmed) => {
+      const ifMatch = confirmed?.report?.etag;
+      return http.text("POST", processPath(node, action), ifMatch === undefined ? {} : { ifMatch });
     },
-    request: (http, { report }) =>
-      http.text("POST", processPath(node, action), report?.etag === undefined ? {} : { ifMatch: report.etag }),
     done: () => `${noun === "broker" ? "Broker" : "Controller"} ${node.id} ${done}`,
     onDone: onClose,
     showsErrorInline: true,
@@ -106,7 +109,7 @@ export function ProcessDialog({ request, onClose }: { request: ProcessRequest; o
       }
     >
       <div className="flex flex-col gap-4">
-        {control.preview === undefined && (
+        {!isStart && control.preview === undefined && (
           <p className="flex items-center gap-2 text-sm text-ink-2">
             <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
             Checking the impact.
