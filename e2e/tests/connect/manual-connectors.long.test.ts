@@ -190,9 +190,11 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
     }).toEqual([ORDER]);
   },
   async "connector-jdbc.md 2"(block) {
-    await produce("orders", [{ key: "7", value: ORDER }]);
-    await run(block);
-    await rows("SELECT id::int, item FROM copy_of_orders").toEqual([ORDER]);
+    await createOrdersTable();
+    await run("connector-postgres-cdc.md 1");
+    // The test has one database, which is also the target.
+    await run(block, { "connection.url": "jdbc:postgresql://127.0.0.1:5432/shop" });
+    await rows("SELECT id::int, total FROM shop_public_orders").toEqual([{ id: 7, total: "12.50" }]);
   },
   async "connector-jdbc.md 3"(block) {
     await createOrdersTable();
