@@ -119,7 +119,7 @@ test("XC43 a watched table is current again once its bad row is overwritten, but
   }
   await client.run(`CREATE OR REPLACE TABLE fees (id STRING PRIMARY KEY, n BIGINT) ${on("fees")}`);
   await expectRows(client, "SELECT n FROM fees", [[2 ** 40]]);
-  const failure = await failureOf(client, "SELECT n FROM fee_count", /unreadable/);
+  const failure = await failureOf(client, "SELECT n FROM fee_count", /column N of FEES was widened to BIGINT/);
   await client.run(/run (REBUILD \w+)/.exec(failure)![1]!);
   expect(await client.rows("SELECT n FROM fee_count")).toEqual([[1]]);
 });
