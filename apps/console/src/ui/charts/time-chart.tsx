@@ -109,7 +109,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>(props: Tim
             </li>
           ))}
         </ul>
-        {shownMs !== null && <LegendPeriod fromMs={current?.ts} stepMs={storedStepMs} />}
+        {shownMs !== null && storedStepMs !== Infinity && <LegendPeriod fromMs={current?.ts} stepMs={storedStepMs} />}
         <Button
           tone="ghost"
           size="small"
