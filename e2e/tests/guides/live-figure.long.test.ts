@@ -25,7 +25,9 @@ withProgram("postgres", (program) => {
       programs: { psql: join(dirname(realpathSync(program)), "psql") },
     });
     // Without a pause between the blocks, as when they are pasted together.
-    const { stdout, stderr } = await guide.project.run(`${guide.block("SOURCE CONNECTOR")}\n${guide.block("ENVELOPE")}`);
+    const { stdout, stderr } = await guide.project.run(
+      `${guide.block("SOURCE CONNECTOR")}\n${guide.block("ENVELOPE")}`,
+    );
     expect(stdout + stderr).not.toMatch(/warning/i);
     await guide.run("index.html");
     const server = guide.start("http.server");
