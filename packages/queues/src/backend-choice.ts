@@ -6,8 +6,6 @@ import { ApiKey, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vit
 import { VERSION } from "@vitrine/core";
 import { nativeStore, type QueueStore } from "./admin/store.ts";
 import type { QueueBackend } from "./backend.ts";
-import { KafkaBackend } from "./kafka/kafka-backend.ts";
-import { KafkaStore } from "./kafka/kafka-store.ts";
 import { unsupported } from "./kafka/problems.ts";
 import { NativeBackend } from "./native/native-backend.ts";
 
@@ -64,5 +62,8 @@ async function detect(engine: Engine): Promise<Choice> {
       ),
     );
   if (tagJson(response, QUEUE_TAG) === true) return native(engine);
+  // Loaded only now, because every start would pay for code that only Apache Kafka needs.
+  const { KafkaBackend } = await import("./kafka/kafka-backend.ts");
+  const { KafkaStore } = await import("./kafka/kafka-store.ts");
   return { backend: new KafkaBackend(engine), storeFor: (admin) => new KafkaStore(admin) };
 }
