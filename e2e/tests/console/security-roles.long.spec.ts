@@ -154,12 +154,13 @@ test("an operator sees why a connector failed and opens the record, but not the 
   test.slow();
   const { page, cluster } = ui;
   const path = "/services/connect/connectors/archive";
-  const config = { "connector.class": "FileStreamSink", topics: "sales", file: "/dev/null", "unused.token": "s3cr3t" };
+  const secret = { "confluent.license": "s3cr3t" };
+  const config = { "connector.class": "FileStreamSink", topics: "sales", file: "/dev/null", ...secret };
   expect((await cluster.fetch(`${path}/config`, json("PUT", config))).status).toBe(201);
   const operator = await cluster.createUser("olga", { role: "operator" });
   await ui.signIn(operator, "/connectors?connector=archive");
   await expect(page.getByTestId("connector-task-0")).toContainText(/Failed.*not valid JSON/, { timeout: 40_000 });
-  expect(await (await operator.fetch("/cluster/connectors")).text()).not.toMatch(/s3cr3t|unused/);
+  expect(await (await operator.fetch("/cluster/connectors")).text()).not.toMatch(/s3cr3t|license/);
   await page.getByTestId("connector-failed-record").click();
   await expect(page.getByTestId("tail-row")).toContainText("first sale");
   await cluster.fetch(path, { method: "DELETE" });

@@ -101,9 +101,9 @@ test("a separate worker serves HTTPS to administrators, and reaches the registry
     quickstart: "users",
     iterations: "1",
     "value.converter": "AvroConverter",
-    "unused.token": "s3cr3t",
+    "confluent.topic.ssl.key.password": "s3cr3t",
   });
-  expect(created.body).toMatchObject({ config: { "unused.token": "[hidden]" } });
+  expect(created.body).toMatchObject({ config: { "confluent.topic.ssl.key.password": "[hidden]" } });
   const registry = serviceClient(cluster.ready.schema_registry, viewer.authorization);
   await waitFor(async () => (await registry("GET /subjects/users-value/versions")).status === 200, {
     what: "the converter to register its schema",

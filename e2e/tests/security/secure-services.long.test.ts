@@ -132,9 +132,9 @@ test("a converter uses the cluster's registry without settings, and secrets stay
     quickstart: "users",
     iterations: "1",
     "value.converter": "AvroConverter",
-    "unused.password": "s3cr3t-value",
+    "confluent.topic.ssl.key.password": "s3cr3t-value",
   });
-  expect(created.body).toMatchObject({ config: { "unused.password": "[hidden]" } });
+  expect(created.body).toMatchObject({ config: { "confluent.topic.ssl.key.password": "[hidden]" } });
   await waitFor(async () => (await registry(admin)("GET /subjects/users-value/versions")).status === 200, {
     what: "the converter to register its schema",
   });
