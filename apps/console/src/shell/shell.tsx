@@ -17,12 +17,13 @@ import { navPages } from "./nav-pages.ts";
 import { Nav, PageTabs } from "./nav.tsx";
 import { OutageBanner } from "./outage-banner.tsx";
 import { Page } from "./page.tsx";
-import { Palette } from "./palette.tsx";
 import { useUrlPointInTime } from "./use-url-point-in-time.ts";
 import { useShortcuts } from "./shortcuts.ts";
 import { TopBar } from "./top-bar.tsx";
 
 const HistoryBanner = lazy(() => import("../features/history/history-banner.tsx"));
+/** Always mounted, so it loads right after the first render, long before anyone opens it. */
+const Palette = lazy(async () => ({ default: (await import("./palette.tsx")).Palette }));
 
 /** Pages that are unavailable in historical views, with the name of their data. */
 const liveOnlyPages: ReadonlyMap<string, string> = new Map([
@@ -107,7 +108,9 @@ export function Shell() {
           </ModalContent>
         </Radix.Portal>
       </Radix.Root>
-      <Palette open={paletteOpen} onClose={() => setPaletteOpen(false)} />
+      <Suspense fallback={null}>
+        <Palette open={paletteOpen} onClose={() => setPaletteOpen(false)} />
+      </Suspense>
       <Announcer />
       <Toaster theme={theme} position="bottom-right" closeButton toastOptions={{ className: "vitrine-toast" }} />
     </Tooltip.Provider>
