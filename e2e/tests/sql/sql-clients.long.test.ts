@@ -119,13 +119,10 @@ test("ksql-python-ng and ksqldb for Python", async ({ skip }) => {
   });
 });
 
-test("CREATE CONNECTOR returns the warnings of Kafka Connect", async () => {
-  const [created] = await runSql(
-    cluster,
-    `CREATE SOURCE CONNECTOR warned WITH ('connector.class' = 'DatagenConnector', 'kafka.topic' = 'warned',
-       'quickstart' = 'users', 'colour' = 'blue'); DROP CONNECTOR warned`,
-  );
-  expect(created!["warnings"]).toEqual([{ message: expect.stringContaining("colour") }]);
+test("CREATE CONNECTOR rejects an unknown setting", async () => {
+  const statement = `CREATE SOURCE CONNECTOR typo WITH ('connector.class' = 'DatagenConnector', 'kafka.topic' = 'typo',
+    'quickstart' = 'users', 'colour' = 'blue');`;
+  await expect(runSql(cluster, statement)).rejects.toThrow("colour is an unknown setting");
 });
 
 test("connector statements reach Kafka Connect, and ASSERT waits for its topic", async () => {

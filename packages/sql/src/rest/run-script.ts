@@ -54,9 +54,7 @@ export class ScriptRun {
     const external = this.#executeExternal(parsed);
     if (external !== null) {
       const entity = await external;
-      // Connect's response to a new connector has the warnings about its settings.
-      const info = entity["info"] as { warnings?: readonly string[] } | undefined;
-      return { entity, warnings: info?.warnings ?? [] };
+      return { entity, warnings: [] };
     }
     const result = await this.#context.service.execute(parsed, this.#session);
     return { entity: entityOf(result), warnings: result.warnings };
