@@ -6,6 +6,7 @@ import { formatInteger } from "../../format/numbers.ts";
 import { CELL_LENGTH_MAX } from "../../format/short-name.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { groupHistory } from "../../live/history.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { GroupLink } from "../../shell/links.tsx";
@@ -39,15 +40,17 @@ function LagSparkline({ group }: { group: string }) {
 /** A group's health status, with the full text in a tooltip. */
 export function HealthCell({ group }: { group: GroupFields }) {
   const { level, text } = groupHealth(group, useGroupProblems());
+  // As in a headline, nothing is green without a quorum, although this group's coordinator may have survived.
+  const isUnconfirmed = useQuorumReason() !== null && level === "ok";
   return (
     <span
       title={text}
       data-testid={`group-${group.id}-verdict`}
-      data-level={level}
+      data-level={isUnconfirmed ? "unknown" : level}
       data-verdict={group.verdict}
       className="block truncate"
     >
-      <Status tone={levelTones[shownLevel(level, group)]}>
+      <Status tone={levelTones[isUnconfirmed ? "unknown" : shownLevel(level, group)]}>
         <span className="font-normal text-ink">{shortHealthText(text)}</span>
       </Status>
     </span>
