@@ -62,8 +62,11 @@ const OTHER_VIEWS: Readonly<Record<string, RegExp>> = {
   "/?view=map&as=table": /orders-1/,
 };
 
-/** What would tell the user that all is well, or that waiting helps. */
-const CONTRADICTION = /\bHealthy\b|Writable|for a new leader|is starting|All (\d+ )?replicas (are )?in sync/;
+/**
+ * What would tell the user that all is well, or that waiting helps. "Node 2 is starting (pid 7)" does not: it is a
+ * dated event of the cluster's start.
+ */
+const CONTRADICTION = /\bHealthy\b|Writable|for a new leader|is starting(?! \(pid)|All (\d+ )?replicas (are )?in sync/;
 
 /** The routes under `/c/:id`, from the console's own router. */
 async function routesOf(page: Page): Promise<string[]> {
