@@ -108,12 +108,8 @@ test("a picture has an image for each theme, and one with any other markup stays
   ]);
 });
 
-test("a former anchor is an invisible link target, and one with any other markup stays text", async () => {
-  const { docsDir, get, results } = await serveManual();
-  const anchors = '<a id="fsync"></a>\n<a id="flushing"></a>';
-  writeFileSync(join(docsDir, "topics.md"), `# Topics\n\n${anchors}\n\n## Disk\n\n<a id="x" onclick="x()"></a>\n`);
-  const html = await get("/docs/topics");
-  expect(html).toContain(`${anchors}\n<h2 id="disk">`);
-  expect(html).not.toContain('<a id="x"');
-  expect(await results("flushing")).toEqual([]);
+test("markup in a page stays text", async () => {
+  const { docsDir, get } = await serveManual();
+  writeFileSync(join(docsDir, "topics.md"), '# Topics\n\n<a id="x" onclick="x()"></a>\n');
+  expect(await get("/docs/topics")).toContain("&#60;a id=&#34;x&#34; onclick=");
 });

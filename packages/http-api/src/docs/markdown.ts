@@ -25,7 +25,6 @@ export function renderMarkdown(markdown: string): RenderedPage {
     gfm: true,
     renderer: {
       html: ({ text }) => themedPicture(text) ?? escapeHtml(text),
-      paragraph: ({ text }) => (FORMER_ANCHORS.test(text) ? `${text}\n` : false),
       heading({ tokens, depth }) {
         const html = this.parser.parseInline(tokens);
         return `<h${depth} id="${uniqueAnchor(plainText(html), used)}">${html}</h${depth}>\n`;
@@ -53,9 +52,6 @@ export function renderMarkdown(markdown: string): RenderedPage {
   );
   return { html, sections };
 }
-
-/** A paragraph of `<a id="old-heading"></a>` lines keeps links to renamed or moved sections working, also on GitHub. */
-const FORMER_ANCHORS = /^(?:<a id="[\w-]+"><\/a>\s*)+$/;
 
 /** The markup with which GitHub selects an image by theme. */
 const THEMED_PICTURE = new RegExp(
