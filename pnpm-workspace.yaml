@@ -29,7 +29,6 @@ catalog:
   "@redis/client": 6.4.0
   "@sparticuz/chromium": 158.0.1
   "@seriousme/openapi-schema-validator": 2.12.0
-  "@stryker-mutator/instrumenter": 10.3.0
   "@tailwindcss/vite": 4.3.7
   "@tanstack/react-query": 5.109.2
   "@tanstack/react-router": 1.172.2

@@ -40,7 +40,6 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "apps/vitrine/src/image-files.test.ts",
   "apps/vitrine/src/test-controls.test.ts",
   "e2e/faults/queue-defaults/simulated.test.ts",
-  "e2e/tools/mutate/mutate.test.ts",
   "e2e/tools/timelines/timelines.test.ts",
   "packages/broker/test/absent-replica.test.ts",
   "packages/broker/test/compact-now-model.test.ts",
