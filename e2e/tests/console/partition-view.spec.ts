@@ -113,8 +113,7 @@ test("only expanded partitions are read, and a picture moves through its log and
   page.on("request", (request) => {
     if (request.url().includes("/replica-logs")) read.add(new URL(request.url()).searchParams.get("partitions"));
   });
-  // This is how earlier releases linked to a partition.
-  await ui.open(`/topics/${topic}?strips=14`);
+  await ui.open(`/topics/${topic}?open=14`);
   const picture = page.getByTestId("log-14");
   const [first, last] = [picture.getByRole("option").first(), picture.getByRole("option").last()];
   await expect(last).toHaveAttribute("data-to", "300");

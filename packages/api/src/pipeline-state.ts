@@ -66,7 +66,7 @@ export interface ObservedConnector extends Observed {
   readonly tasks: readonly ObservedTask[];
   /** Sums over the tasks; null if none reports them. `skipped` includes dead letters. */
   readonly counts: { readonly read: number; readonly written: number; readonly skipped: number } | null;
-  /** What its tasks report for an operator to fix, each line with the fix. Absent in reports of earlier releases. */
+  /** What its tasks report for an operator to fix, each line with the fix. */
   readonly problems?: readonly string[];
   /** Of the last record that was skipped or retried. */
   readonly lastError: string | null;

@@ -364,7 +364,7 @@ test.each(["vitrine-sender", "Vitrine-Sender"])("HA25 no page token can set the 
   expect((await send(ADMIN, `/topics/${topic}/records`, record)).status).toBe(201);
 });
 
-test("HA21 HS9 a token with a subject is unknown to earlier releases, and reaches no service", async () => {
+test("HA21 HS9 a token with a subject has a signature of its own, and reaches no service", async () => {
   const headers = await withGrants({ topics: ["inbox"], operations: ["WRITE"], subject: "ann" });
   const signed = headers.authorization.slice(`Bearer ${PAGE_TOKEN_PREFIX}`.length);
   for (const purpose of ["page-token", "key-limited-page-token"])

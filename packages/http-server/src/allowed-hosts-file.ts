@@ -16,7 +16,7 @@ export function followAllowedHosts(path: string, apply: (changes: AllowedHostCha
   try {
     load(readFileSync(path, "utf8"));
   } catch {
-    // The bundles of earlier releases have no such file.
+    // A bundle that 0.5.0 or earlier wrote has no such file.
   }
   const poll = () =>
     void readFile(path, "utf8")

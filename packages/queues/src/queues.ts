@@ -144,9 +144,9 @@ export class Queues {
     return (await this.#choice.get()).backend.openJobs(await this.#existing(queue), state, max);
   }
 
-  /** Fails with 501 unless every broker can change single jobs (QD9). */
+  /** Fails with 501 on Apache Kafka (QD9). */
   async jobControl(): Promise<JobControl> {
-    if ((await this.#choice.get()).backend instanceof NativeBackend) return JobControl.open(this.#admin.engine);
+    if ((await this.#choice.get()).backend instanceof NativeBackend) return new JobControl(this.#admin.engine);
     const hint = "POST /queues/QUEUE/redrive?mode=copy appends the dead jobs to their topic, for all of its readers";
     return throwProblem(unsupported("Apache Kafka cannot change the state of single jobs", hint));
   }

@@ -42,7 +42,7 @@ export class FakeLeaders {
   /** The next acknowledge requests get these errors. */
   readonly settleErrors: ErrorName[] = [];
   acquiredCount = 0;
-  /** False for an earlier release. */
+  /** False: its responses confirm no carried accept. */
   appliesCarried = true;
   readonly #listeners = new Set<() => void>();
   #changed = Promise.withResolvers<void>();

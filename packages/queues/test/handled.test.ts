@@ -2,7 +2,7 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { advance, decodeProgress, encodeProgress, handledCount, isHandled } from "../src/dead-letters/handled.ts";
 
-test("QD8 stored progress matches a set of offsets, and ends in the format of earlier releases", () => {
+test("QD8 stored progress matches a set of offsets, and ends as a plain offset", () => {
   const random = seededRandom(1);
   const all = Array.from({ length: 100 }, (_, offset) => offset);
   const left = [...all];

@@ -80,16 +80,6 @@ export async function drain(api: ClusterApi, id: number, options: MoveOptions, r
   );
   if (!options.json) await write(`Broker ${id} is ${removes ? "removed from the cluster" : "drained"}.\n`);
   if (keepsFiles) warn(`Warning: ${CREDENTIALS_WARNING}`);
-  if (plan.partitions.some(({ replicas, before }) => replicas.length < before.length) && !(await remembersFactors(api)))
-    warn("Warning: The cluster has not recorded the earlier replication factors. Set them again on the Reassign page.");
-}
-
-/** A controller of 0.4.0 records none, and a gateway of 0.4.0 rejects the request. */
-function remembersFactors(api: ClusterApi): Promise<boolean> {
-  return preview(api, "POST", "/reassignments", { accept_replication: true }).then(
-    ({ partitions }) => partitions.length > 0,
-    (error: unknown) => !hasStatus(error, 400, 422),
-  );
 }
 
 /** A first request waits for a controller election, but not for a wrong address. */

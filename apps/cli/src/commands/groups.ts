@@ -10,7 +10,7 @@ import { forEachName } from "./for-each-name.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 
 export async function listGroups(api: ClusterApi, options: CommonOptions): Promise<void> {
-  // The known groups are printed during an outage too. Servers of release 0.6.0 reject the parameter.
+  // The known groups are printed during an outage too. A 0.6.0 server rejects the parameter.
   const groups = await api.list<GroupSummary>("/groups").catch((error: unknown) => {
     if (!(error instanceof ApiError) || error.problem.type !== "/problems/list-incomplete") throw error;
     return api.list<GroupSummary>("/groups", { partial: 1 });

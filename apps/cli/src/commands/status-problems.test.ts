@@ -45,13 +45,6 @@ test("all commands of a next step are completed, and so is one that the evidence
   );
 });
 
-test("a command from a gateway that marks none has a warning with the cluster's address", () => {
-  const warning = /\nWarning: .*another cluster.* `v COMMAND --url u`\.$/;
-  expect(printed({ evidence: [], next_step: "Run vitrine brokers remove 3." })).toMatch(warning);
-  expect(printed({ evidence: ["run vitrine groups reset g"], next_step: "" })).toMatch(warning);
-  expect(printed({ evidence: [], next_step: "Start it." })).toBe("Next step: Start it.");
-});
-
 test("each folded stop keeps its first evidence", () => {
   const problems = ["a", "b"].map((name): ClusterProblem => ({
     id: name,
@@ -62,6 +55,7 @@ test("each folded stop keeps its first evidence", () => {
     title: `${name} has stopped`,
     evidence: ["no heartbeats", "a lag"],
     next_step: "",
+    commands: [],
     foldable: true,
     symptoms: [],
     symptoms_omitted: 0,

@@ -32,7 +32,7 @@ export async function readCondition(
   return { health, faults, releases };
 }
 
-/** From the first server that responds. Those of release 0.3.0 lack the route. */
+/** From the first server that responds. */
 export function fetchReleases(
   send: (url: string, init: RequestInit) => Promise<Response>,
   urls: readonly string[],
@@ -69,19 +69,10 @@ type CommandLine = (command: string) => string;
 /** A line of the problem's evidence, or without `evidence` its next step, with each of its commands completed. */
 function completed(problem: ProblemSymptom, commandLine: CommandLine, evidence?: number): string {
   let text = evidence === undefined ? problem.next_step : problem.evidence[evidence]!;
-  const commands = (problem.commands ?? []).filter((command) => command.evidence === evidence);
+  const commands = problem.commands.filter((command) => command.evidence === evidence);
   for (const { args, start } of commands.toSorted((a, b) => b.start - a.start))
     text = `${text.slice(0, start)}\`${commandLine(args)}\`${text.slice(start + `vitrine ${args}`.length)}`;
   return text;
-}
-
-/** Gateways up to release 0.5.0 do not mark their commands, and a name that a client chose could pass for one. */
-function unmarkedWarning({ commands, evidence, next_step }: ProblemSymptom, commandLine: CommandLine): string[] {
-  if (commands !== undefined || ![...evidence, next_step].some((text) => text.includes("vitrine "))) return [];
-  return [
-    "Warning: this gateway's release omits the cluster's address from commands, so they may reach another cluster. " +
-      `Run \`vitrine COMMAND\` as \`${commandLine("COMMAND")}\`.`,
-  ];
 }
 
 /** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
@@ -104,7 +95,6 @@ export function healthLines(
       }),
       ...more(problem.symptoms_omitted),
       `Next step: ${completed(problem, commandLine)}`,
-      ...unmarkedWarning(problem, commandLine),
       ...(problem.dismissible
         ? [`To dismiss: ${commandLine(`dismiss ${problem.foldedIds?.join(" ") ?? problem.id}`)}`]
         : []),

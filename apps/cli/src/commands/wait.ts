@@ -130,7 +130,7 @@ async function probe(url: string, send: typeof fetch): Promise<string[]> {
   };
   const checked = await get("/readyz?sync=cluster");
   if (checked.status !== 422) return failingIn(checked);
-  // Release 0.3.0 and `vitrine attach` reject the parameter, but their summary covers brokers and replicas.
+  // `vitrine attach` rejects the parameter, but its summary covers brokers and replicas.
   const [ready, summary] = await Promise.all([get("/readyz"), get("/v1/cluster")]);
   if (ready.status !== 200) return failingIn(ready);
   if (summary.status !== 200) return failingIn(summary);

@@ -122,7 +122,7 @@ test("at an earlier time, pages read metadata as it was, and cannot write", asyn
   ]);
 });
 
-test("`at` is an offset, a date or a relative time, but not the event id of an older link", () => {
+test("`at` is an offset, a date or a relative time, but not an event id", () => {
   const times = ["70", "2026-06-15", "2026-06-15T12:00:00.5+02:00", "-1.5h", "-300"];
   expect([...times, "now", "5m", "70-3", "a1:70", "", undefined].filter(isPointInTime)).toEqual(times);
 });

@@ -40,7 +40,7 @@ export function useIsChanged(view: string, row: string): boolean {
   );
 }
 
-/** Whether `?at=` is a point in time. Older links use the parameter for event ids. */
+/** Whether `?at=` is a point in time. */
 export function isPointInTime(text: string | undefined): text is string {
   return text !== undefined && /^(\d{1,15}|\d{4}-\d\d-\d\d[\d:.TZ+-]*|-\d+(\.\d+)?(ms|s|m|h|d|w)?)$/.test(text);
 }

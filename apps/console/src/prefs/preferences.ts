@@ -52,7 +52,7 @@ export function parsePreferences(text: string | null): Preferences {
   };
 }
 
-/** Earlier versions stored a colour index, with 0 as the default. */
+/** A browser may still have the colour index that an earlier release stored, with 0 as the default. */
 function colourOf(stored: unknown): ClusterColour | null {
   if (typeof stored === "number") return stored === 0 ? null : (CLUSTER_COLOURS[stored] ?? null);
   return CLUSTER_COLOURS.find((colour) => colour === stored) ?? null;

@@ -73,7 +73,7 @@ export function formatCursor(cursor: Cursor, topicId?: string): string {
 
 /**
  * The cursor of a newest-first read. Its mark is one more character of the topic id, because that keeps it valid
- * wherever a cursor is accepted, also on nodes of earlier releases.
+ * wherever a cursor is accepted.
  */
 export function formatBackwardCursor(cursor: Cursor, topicId: string): string {
   return formatCursor(cursor, topicId) + topicId.charAt(ID_CHARS);

@@ -100,7 +100,7 @@ export const ProblemSymptom = Type.Object({
   title: Type.String(),
   evidence: Type.Array(Type.String()),
   next_step: Type.String(),
-  commands: Type.Optional(Type.Array(ProblemCommand)),
+  commands: Type.Array(ProblemCommand),
   record: Type.Optional(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema },

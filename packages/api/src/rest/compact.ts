@@ -6,8 +6,8 @@ const count = (description: string) => Type.Integer({ minimum: 0, description })
 
 export const CompactedReplica = Type.Object({
   broker: NodeIdSchema,
-  status: literals(["compacted", "unreachable", "unsupported", "failed"], {
-    description: "unreachable: the broker is down or did not respond; unsupported: it runs an older release",
+  status: literals(["compacted", "unreachable", "failed"], {
+    description: "unreachable: the broker is down or did not respond",
   }),
   reason: Nullable(Type.String({ description: "why the replica was not compacted; null if it was" })),
   compacted_to: Nullable(

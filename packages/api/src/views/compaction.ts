@@ -14,8 +14,8 @@ export interface CompactionFields {
   readonly won: number;
   readonly last_run: number | null;
   readonly uncleanable: number;
-  /** The brokers for which expired tombstones or markers are kept. Version 0.3.0 does not report it. */
-  readonly held_for: readonly number[] | null;
+  /** The brokers for which expired tombstones or markers are kept. */
+  readonly held_for: readonly number[];
 }
 
 export const compactionColumns = columns<CompactionFields>()([

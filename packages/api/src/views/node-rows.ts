@@ -27,11 +27,8 @@ export interface CoordinatedFields {
   readonly generation: number;
   /** `GroupMemberInfo[]` as JSON, so that all members are updated atomically. */
   readonly members: string;
-  /**
-   * The subscription of the last member that joined, because one that crashes at once is in no frame. Brokers of
-   * earlier releases omit it.
-   */
-  readonly last_topics: readonly string[] | null;
+  /** The subscription of the last member that joined, because one that crashes at once is in no frame. */
+  readonly last_topics: readonly string[];
 }
 
 export const coordinatedColumns = columns<CoordinatedFields>()([
@@ -84,7 +81,7 @@ export interface WriterFields {
   readonly user: string;
   /** Records per second. */
   readonly rate: number | null;
-  /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty, or absent from release 0.4.0. */
+  /** The origin or User-Agent of an anonymous HTTP writer; otherwise empty. */
   readonly agent: string;
   /** Its latest timestamp that looks like seconds, until it has been corrected. */
   readonly seconds_ts: number | null;
@@ -111,7 +108,7 @@ export interface LastWriteFields {
 
 export const lastWriteColumns = columns<LastWriteFields>()(["id", "topic", "topic_id", "ts"]);
 
-/** One connection's fetches of a topic from one broker. Brokers of release 0.3.0 report none. */
+/** One connection's fetches of a topic from one broker. */
 export interface FetcherFields {
   /** `broker/connection/topic id`. */
   readonly id: string;

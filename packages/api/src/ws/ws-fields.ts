@@ -62,7 +62,7 @@ export const DeliveryFields = {
   ),
   value_format: Type.Optional(ValueFormat),
   serdes: Type.Optional(SerdeParameters),
-  key_match: Type.Optional(Type.Literal("stored", { deprecated: true, description: "ignored; older pages send it" })),
+  key_match: Type.Optional(Type.Literal("stored", { deprecated: true, description: "ignored; a 0.6.0 page sends it" })),
   versions: Type.Optional(Type.Boolean({ description: "add `version` to each record that has a key" })),
   progress: Type.Optional(
     Type.Boolean({ description: "send progress and log_start frames, and heartbeats with clock_ms" }),

@@ -3,8 +3,8 @@
  * the last stable offset, so one producer's open transaction hides everybody's later writes from it.
  */
 import type { Position } from "@vitrine/core";
-import { Backoff, fail, fetchBatches, KafkaError, KeyStates, retry, unknownTopic } from "@vitrine/kafka-client";
-import { type LogRecord, type PartitionStates, startPositions, unreadable, visitBatch } from "@vitrine/kafka-client";
+import { Backoff, fail, fetchBatches, KeyStates, retry, unknownTopic } from "@vitrine/kafka-client";
+import { type LogRecord, startPositions, unreadable, visitBatch } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { detached, rejectRequest } from "@vitrine/operations";
 import { latestFirst } from "../conditions/condition-plan.ts";
@@ -76,22 +76,12 @@ async function readOnce(read: KeyRead, ignoresOpen: boolean): Promise<LatestStat
   if (engine.isAttached || read.partitions !== undefined) return readFromLog(read, ignoresOpen);
   // Listed before the lookup, or a write between the two would be neither in the result nor after its cursor.
   const { latest: stable } = await boundsOf(engine, { topic, isolation: "committed" });
-  const states = await leaderStates(read);
-  if (states === null) return readFromLog(read, ignoresOpen);
+  // The lookup that a conditional write makes.
+  const states = (await new KeyStates(engine).of(topic, [read.key], null))[0]!;
   // A leader does not report the record that precedes an open transaction's.
   if (states.values().some((state) => state === "transaction")) return ignoresOpen ? readFromLog(read, true) : null;
   const entries = await Promise.all(latestFirst(states).map((version) => fetchEntry(read, version)));
   return stateAfter(stable, entries);
-}
-
-/** The lookup that a conditional write makes. Null if a leader runs a release without it. */
-async function leaderStates({ engine, topic, key }: KeyRead): Promise<PartitionStates | null> {
-  try {
-    return (await new KeyStates(engine).of(topic, [key], null))[0]!;
-  } catch (error) {
-    if (error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION") return null;
-    throw error;
-  }
 }
 
 async function fetchEntry(read: KeyRead, version: Record<"partition" | "offset" | "leaderEpoch", number>) {

@@ -5,7 +5,6 @@
 import { get as httpGet, type IncomingMessage } from "node:http";
 import { get as httpsGet } from "node:https";
 import { json } from "node:stream/consumers";
-import { LruMap } from "@vitrine/core";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerReport } from "@vitrine/operations";
 import type { NodeCalls } from "../security/api-security.ts";
@@ -13,19 +12,14 @@ import type { ReplicaLogsQuery } from "./report-query.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** The brokers that lack the route. They would count each further request as a client's error. */
-const earlierReleases = new LruMap<string, true>(1_000);
-
-/** "unsupported": the broker has no HTTP listener, or runs an earlier release. Null: it does not respond. */
+/** "unsupported": the broker has no HTTP listener, or rejects the request. Null: it does not respond. */
 export async function requestReport(
   calls: NodeCalls | undefined,
-  { host, httpHost = host, httpPort, epoch }: BrokerInfo,
+  { host, httpHost = host, httpPort }: BrokerInfo,
   topic: TopicInfo,
   query: ReplicaLogsQuery,
 ): Promise<BrokerReport | "unsupported" | null> {
-  // An upgraded broker registers with a new epoch.
-  const incarnation = `${httpHost} ${httpPort} ${epoch}`;
-  if (httpPort === 0 || earlierReleases.get(incarnation)) return "unsupported";
+  if (httpPort === 0) return "unsupported";
   const parameters = new URLSearchParams(
     Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]),
   );
@@ -43,7 +37,7 @@ export async function requestReport(
       outgoing.once("response", resolve).on("error", reject);
     });
     if (response.statusCode === 200) return (await json(response)) as BrokerReport;
-    if (response.resume().statusCode === 404) earlierReleases.set(incarnation, true);
+    response.resume();
     return "unsupported";
   } catch {
     return null;

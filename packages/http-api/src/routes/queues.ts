@@ -294,7 +294,7 @@ function singleJobRoutes(routes: RouteList): void {
     params: JobParams,
     response,
     async handler({ params, identity, engine, services: { queues } }, reply) {
-      // Earlier releases cannot read the progress that this stores.
+      // Fails on Apache Kafka (QD9).
       await queues.jobControl();
       const target =
         (await queues.deadLetterTarget(params.queue)) ?? throwProblem(unknownDeadJob(params.queue, params));

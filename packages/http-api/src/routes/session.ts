@@ -193,7 +193,7 @@ function sessionUser(identity: Identity, authenticator: Authenticator | undefine
     ...(shownReserved && { reserved: shownReserved }),
     acls: shown.map(aclRow),
     scope: scope?.map(grantRow) ?? null,
-    // HA21: a service from a release without key limits would grant `scope` for every key.
+    // HA21: a service that reads only `scope` would grant it for every key.
     ...(keyLimit && {
       scope: [],
       key_limit: { keys: [...keyLimit.keys], key_prefixes: [...keyLimit.prefixes], scope: scope?.map(grantRow) ?? [] },

@@ -29,16 +29,15 @@ export interface Accounts {
   readonly users?: UserStore;
 }
 
-/** A change resolves with false if the controller runs an earlier release, which ignores it. */
 export interface UserStore {
   readonly stateOf: UserStates;
   /** The disabled users and the owners of API tokens, who may have neither a password nor ACLs. */
   names(): readonly string[];
-  change(name: string, kind: "enable" | "disable" | "delete", actor: Actor): Promise<boolean>;
+  change(name: string, kind: "enable" | "disable" | "delete", actor: Actor): Promise<void>;
   /** A queue's dead-letter topic, and the user on whose behalf it is written; null if there is no such user. */
   deadLettersOf(queue: string): { readonly topic: string; readonly owner: Principal } | null;
   queuesOf(name: string): string[];
-  transferQueues(name: string, to: Principal, actor: Actor): Promise<boolean>;
+  transferQueues(name: string, to: Principal, actor: Actor): Promise<void>;
 }
 
 export interface TokenStore {

@@ -37,7 +37,7 @@ export const PAGE_TOKEN_PREFIX = "vitrine_page_";
 export const URL_TOKEN_PREFIX = "vitrine_url_";
 const API_TOKEN = new RegExp(`^(${API_TOKEN_PREFIX}|${URL_TOKEN_PREFIX})([0-9a-f]{16})_([\\w-]{43})$`);
 const PAGE_PURPOSE = "page-token";
-/** HA21: a release that would ignore the `keyLimit` or `recordLimit` claim finds the signature invalid. */
+/** HA21: part of the signature of tokens that are in use, and that 0.6.0 issues and verifies. */
 const KEY_LIMITED_PURPOSE = "key-limited-page-token";
 const RECORD_LIMITED_PURPOSE = "record-limited-page-token";
 
@@ -55,7 +55,7 @@ export function newApiToken(fields: Omit<ApiToken, "id" | "secretHash">): { text
   return { text: `${prefix}${id}_${secret}`, stored: { id, ...fields, secretHash } };
 }
 
-/** HA27: with its prefix changed, a URL token is not a valid API token, even for a release that knows only those. */
+/** HA27: with its prefix changed, a URL token is not a valid API token. */
 function hashOf(prefix: string, secret: string): Buffer {
   return hash("sha256", prefix === URL_TOKEN_PREFIX ? prefix + secret : secret, "buffer");
 }

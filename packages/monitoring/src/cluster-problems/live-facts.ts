@@ -51,7 +51,7 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     isStarting: engine.hasCaughtUp?.() === false,
     damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
     compactionHolds: tables.snapshot("compactions").flatMap((row) =>
-      (compactionColumns.get(row, "held_for") ?? []).map((id) => ({
+      compactionColumns.get(row, "held_for").map((id) => ({
         id,
         topic: compactionColumns.get(row, "topic"),
       })),
@@ -193,7 +193,7 @@ export function* groupFacts(
       missingTopics: engine.isAttached ? [] : subscribed.filter((name) => engine.topic(name) === undefined),
       membership: {
         generation: fields.generation,
-        topics: members.length > 0 ? subscribed : (fields.last_topics ?? []),
+        topics: members.length > 0 ? subscribed : fields.last_topics,
         members: members.map((member) => ({
           id: member.member_id,
           client: clientOf(member),

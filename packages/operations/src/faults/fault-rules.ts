@@ -31,7 +31,6 @@ export class FaultRules {
   readonly #ledger = new FaultLedger();
   readonly #links = new Map<NodeId | typeof THIS_PROCESS, NodeLink>();
   readonly #timers = new Map<number, { readonly dueMs: number; readonly timer: NodeJS.Timeout }>();
-  readonly #olderBrokers = new Set<NodeId | typeof THIS_PROCESS>();
   readonly #waiters = new Set<() => void>();
   readonly #control: ProcessControl;
   #registryOutage: OutageMode | null = null;
@@ -91,7 +90,7 @@ export class FaultRules {
     const isAwaited = (node: NodeId | typeof THIS_PROCESS, { confirmedVersion, failure }: NodeLink) =>
       confirmedVersion < version &&
       failure !== "down" &&
-      failure !== "unsupported" &&
+      failure !== "rejected" &&
       (node === THIS_PROCESS || this.#engine.broker(node)?.fenced === false);
     await this.#registryChange;
     return this.#until(() => ![...this.#links].some(([node, link]) => isAwaited(node, link)), CONFIRM_WITHIN_MS);
@@ -162,16 +161,14 @@ export class FaultRules {
     });
   }
 
-  /** DescribeCluster only carries the tag. A broker that does not know the tag responds without it. */
+  /** DescribeCluster only carries the tag. A broker that rejects the poll responds without it (FI9). */
   async #pollBroker(node: NodeId, poll: FaultSync, signal: AbortSignal): Promise<PollResult> {
+    // A 0.6.0 broker sends a bare array without `wantsEnvelope`.
     const request = newDescribeClusterRequest({ unknownTags: [jsonTag(FAULTS_TAG, { ...poll, wantsEnvelope: true })] });
     const options = { to: { node }, timeoutMs: POLL_TIMEOUT_MS, longPoll: true, signal };
     const result = await this.#engine.call(ApiKey.DescribeCluster, request, options);
     if (!result.ok) return result.reason === "refused" ? "down" : "no-response";
-    const reply = tagJson(result.body, FAULTS_TAG) as { claims: FaultClaim[] } | FaultClaim[] | null;
-    if (Array.isArray(reply)) this.#olderBrokers.add(node);
-    else this.#olderBrokers.delete(node);
-    return Array.isArray(reply) ? reply : (reply?.claims ?? "unsupported");
+    return (tagJson(result.body, FAULTS_TAG) as { claims: FaultClaim[] } | null)?.claims ?? "rejected";
   }
 
   #until(isDone: () => boolean, waitMs: number): Promise<void> {
@@ -208,12 +205,8 @@ export class FaultRules {
 
   *#linkWarnings(): Iterable<string> {
     for (const [node, { failure }] of this.#links) {
-      if (this.#olderBrokers.has(node))
-        yield (
-          `broker ${node} runs 0.3.0, which evicts no member, and ignores outages and rules without a type or for ` +
-          "administrative, ApiVersions or SASL requests; upgrade it"
-        );
-      if (failure === "unsupported") yield `broker ${node} runs a release without fault rules; upgrade it`;
+      if (failure === "rejected")
+        yield `broker ${node} accepts no fault rules from this gateway; check the cluster secret`;
       if (failure === "no-response") yield `broker ${node} does not respond to the gateway, and may not apply the rule`;
     }
   }

@@ -2,8 +2,8 @@
 import type { FaultClaim, FaultDecision, FaultSync } from "@vitrine/core";
 import type { FaultLedger } from "./fault-ledger.ts";
 
-/** "down": the process is gone. "unsupported": it runs a release without fault rules. */
-export type PollResult = readonly FaultClaim[] | "down" | "no-response" | "unsupported";
+/** "down": the process is gone. "rejected": it accepts no rules from this caller (FI9). */
+export type PollResult = readonly FaultClaim[] | "down" | "no-response" | "rejected";
 
 export interface LinkHost {
   readonly ownerId: string;
@@ -18,7 +18,7 @@ export interface LinkHost {
 
 /** Short, so that a restarted broker has the rules before it has registered and accepts clients. */
 const RETRY_MS = 25;
-const UNSUPPORTED_RETRY_MS = 1_000;
+const REJECTED_RETRY_MS = 1_000;
 
 export class NodeLink {
   /** Why the latest poll failed; null if it succeeded. */
@@ -49,7 +49,7 @@ export class NodeLink {
     const { ledger } = this.#host;
     if (!this.#host.isWanted()) return false;
     if (ledger.activeRules().length > 0 || ledger.holdingCount() > 0) return true;
-    if (this.failure === "down" || this.failure === "unsupported") return false;
+    if (this.failure === "down" || this.failure === "rejected") return false;
     // A frozen or isolated node would otherwise return with removed rules, and apply them until its lease ends.
     return this.confirmedVersion !== ledger.version || this.#decisions.length > 0;
   }
@@ -60,7 +60,7 @@ export class NodeLink {
       await this.#poll();
       this.#host.onPolled();
       if (this.failure === null) continue;
-      const retryMs = this.failure === "unsupported" ? UNSUPPORTED_RETRY_MS : RETRY_MS;
+      const retryMs = this.failure === "rejected" ? REJECTED_RETRY_MS : RETRY_MS;
       await new Promise((resolve) => setTimeout(resolve, retryMs).unref());
     }
     // The node may be back before the next rule is added.

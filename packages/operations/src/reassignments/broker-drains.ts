@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
 import { countedWithInternal, isHiddenIn } from "@vitrine/core";
-import { type Admin, readReleases } from "@vitrine/kafka-client";
+import { type Admin } from "@vitrine/kafka-client";
 import { expectedProblem, rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 import { rejectUnsafe } from "./move-check.ts";
 import { readGoal } from "./read-goal.ts";
@@ -132,10 +132,6 @@ export class BrokerDrains {
     await this.#rejectVoter(id);
     const replicas = countedWithInternal(held.length, internalCount(held), "replica");
     if (held.length > 0) conflict("broker-not-drained", `broker ${id} has ${replicas}; drain it first`);
-    const { engine } = this.#admin;
-    // An older controller ignores the cordon, and would let the broker register again.
-    if (!engine.broker(id)?.fenced && (await readReleases(engine))?.level === 0)
-      conflict("broker-is-running", `while vitrine.version is 0, broker ${id} must be stopped before it is removed`);
     // The server that set the throttle may have stopped before it could remove it.
     if ((await this.#admin.listReassignments()).length === 0)
       await this.#reassignments.start({ throttle: null }, this.#admin, "own");

@@ -1,7 +1,6 @@
-import { VERSION } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { ApiKey, jsonTag, RELEASES_TAG } from "@vitrine/protocol/types";
+import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { Reassignments } from "./reassignments.ts";
 
@@ -55,12 +54,8 @@ test("a plan says that an attached cluster does not remember a lowered factor", 
   expect(effect.text).toContain("factor of 1 partition is not remembered");
 });
 
-test.each([
-  [VERSION, 2],
-  ["0.3.9", undefined],
-])("beside a gateway of %s, a plan's intended replication is %s", async (release, intended) => {
-  const report = { release: VERSION, level: 1, voters: [], connected: [{ role: "gateway", name: "other", release }] };
-  const body = { errorCode: 0, topics: [], unknownTags: [jsonTag(RELEASES_TAG, report)] };
+test("a plan has the intended replication of a topic whose factor it lowers", async () => {
+  const body = { errorCode: 0, topics: [] };
   const engine = {
     call: () => Promise.resolve({ ok: true, body }),
     topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas: [1, 2] }] }],
@@ -70,5 +65,5 @@ test.each([
   } as unknown as Engine;
   const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
   const { partitions } = await reassignments.plan({ empty: [2], fewer_replicas: true });
-  expect(partitions.map((one) => one.intended_replication)).toEqual([intended]);
+  expect(partitions.map((one) => one.intended_replication)).toEqual([2]);
 });

@@ -5,7 +5,7 @@
 import { kafkaProblem } from "@vitrine/api";
 import type { CancelledReassignments, ReassignBody, ReassignmentPlan, OngoingReassignments } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
-import { type Admin, readReleases, type Reassignment } from "@vitrine/kafka-client";
+import { type Admin, type Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
 import { withIntendedReplication } from "./intended-replication.ts";
 import { checkMoves, rejectUnsafe } from "./move-check.ts";
@@ -31,12 +31,7 @@ export class Reassignments {
   /** A dry run. */
   async plan(body: ReassignBody): Promise<ReassignmentPlan> {
     if (!hasGoal(body)) throwProblem(noGoal());
-    const plan = await this.#plan(body, await this.#inProgress());
-    // The plan may be sent back to a 0.4.0 gateway, which rejects the field.
-    const isMarked = !body.accept_replication && plan.partitions.some((one) => one.intended_replication);
-    if (isMarked && (await readReleases(this.#admin.engine))?.mixed)
-      for (const one of plan.partitions) delete one.intended_replication;
-    return plan;
+    return this.#plan(body, await this.#inProgress());
   }
 
   /** Resolves once the controller has started it. `caller` sends the request, so that the audit log names it. */

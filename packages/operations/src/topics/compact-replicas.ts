@@ -23,7 +23,7 @@ const STALLED_AFTER_MS = 60_000;
 
 /** Why a broker reported nothing about its replicas. `reason` is a clause about the broker. */
 export interface BrokerFailure {
-  readonly status: "unreachable" | "unsupported" | "failed";
+  readonly status: "unreachable" | "failed";
   readonly reason: string;
 }
 
@@ -111,7 +111,7 @@ async function query(
   name: string,
   content: CompactionQuery,
 ): Promise<CompactionState | BrokerFailure> {
-  // The topic is what the broker authorizes. It has no partitions, so a broker that ignores the tag deletes nothing.
+  // The topic is what the broker authorizes. It has no partitions, so no records are deleted.
   const request = newDeleteRecordsRequest({
     topics: [{ name, partitions: [] }],
     timeoutMs: POLL_MS,
@@ -125,5 +125,5 @@ async function query(
     return { status: "unreachable", reason: `${cause}; compact again when it is back` };
   }
   const state = tagJson(result.body, COMPACTION_TAG) as CompactionState | null;
-  return state ?? { status: "unsupported", reason: "it runs 0.5.0 or earlier, which cannot do this; upgrade it" };
+  return state ?? { status: "failed", reason: "its response has no result; check its log" };
 }

@@ -77,7 +77,7 @@ export async function compactTopic(
   const replicas = rows.flatMap((row) => row.replicas);
   const notes = [...overheadNotes(rows), ...holdNotes(summaries), ...failureNotes(rows)];
   if (!replicas.some(({ status, records_removed }) => status === "compacted" || records_removed > 0))
-    throwProblem(nothingCompacted(topic, notes, replicas));
+    throwProblem(nothingCompacted(topic, notes));
   const reply = {
     topic,
     complete: replicas.every(({ status }) => status === "compacted"),
@@ -172,15 +172,15 @@ function partitionList(names: readonly string[]): string {
   return `partitions ${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
-function nothingCompacted(topic: string, notes: readonly string[], replicas: readonly CompactedReplica[]) {
+function nothingCompacted(topic: string, notes: readonly string[]) {
   return httpProblem({
     status: 503,
     slug: "not-compacted",
     title: "No replica was compacted",
     detail: `no replica of ${topic} was compacted. ${notes.join(" ")}`,
-    retriable: replicas.some(({ status }) => status !== "unsupported"),
+    retriable: true,
     // A broker may have received the request although its response is missing.
-    sideEffects: replicas.every(({ status }) => status === "unsupported") ? "none" : "possible",
+    sideEffects: "possible",
   });
 }
 

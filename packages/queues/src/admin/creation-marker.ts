@@ -6,8 +6,6 @@ import { KafkaError } from "@vitrine/kafka-client";
 import type { QueueStore } from "./store.ts";
 
 const MARKER = "vitrine.share.created.topic.id";
-/** A controller of an earlier release does not know the config, and deleting a group needs no ALTER_CONFIGS. */
-const CANNOT_MARK = ["INVALID_CONFIG", "GROUP_AUTHORIZATION_FAILED"];
 
 export async function wasCreated({ admin, hasCreationMarkers }: QueueStore, queue: string): Promise<boolean> {
   if (hasCreationMarkers !== true) return false;
@@ -25,6 +23,7 @@ export async function markCreated(store: QueueStore, queue: string): Promise<voi
     if (topic === undefined || (await wasCreated(store, queue))) return;
     await store.writeConfigs(queue, [[MARKER, topic.topicId]], []);
   } catch (error) {
-    if (!(error instanceof KafkaError) || !CANNOT_MARK.includes(error.failure.error)) throw error;
+    // Deleting a group needs no ALTER_CONFIGS.
+    if (!(error instanceof KafkaError) || error.failure.error !== "GROUP_AUTHORIZATION_FAILED") throw error;
   }
 }

@@ -34,7 +34,7 @@ export async function deleteQueue(store: QueueStore, queue: string): Promise<boo
   const group = await admin.findShareGroup(queue);
   const other = group === null ? await admin.findGroup(queue) : null;
   if (other !== null) throwProblem(notAQueue(queue, other.type));
-  // An earlier release or a Kafka client may have created it.
+  // A queue that a Kafka client created, or that an earlier release stored, has no marker yet.
   if (group !== null) await markCreated(store, queue);
   const deleteGroup = () => store.whileEmpty(queue, () => admin.deleteGroup(queue));
   const isDeleted = group !== null && (await deleteGroup().catch(explainMembers(queue, "deleted")));

@@ -81,10 +81,7 @@ export function missingDefaults({ engine }: Admin, configs: readonly Config[]): 
   return [...missing, ...RETRY_DEFAULTS.filter(([name]) => !configured.has(name) && !own.has(overrideOf(name)))];
 }
 
-/**
- * Moves the values that Kafka's configs reject to their overrides. The others stay where Kafka's tools and the brokers
- * of earlier releases find them.
- */
+/** Moves the values that Kafka's configs reject to their overrides. The others stay where Kafka's tools find them. */
 export async function withOverrides(admin: Admin, queue: string, changes: ConfigChanges): Promise<ConfigChanges> {
   const bounded = changes.filter(([name, value]) => value !== null && OVERRIDES.includes(overrideOf(name)));
   if (bounded.length === 0) return changes;
@@ -99,9 +96,8 @@ export async function withOverrides(admin: Admin, queue: string, changes: Config
       },
     );
   for (const [name, value] of bounded) {
-    if (!(await isValid([name, value]))) result.set(name, null).set(overrideOf(name), value);
-    // The controller of an earlier release does not know the override.
-    else if (await isValid([overrideOf(name), null])) result.set(overrideOf(name), null);
+    if (await isValid([name, value])) result.set(overrideOf(name), null);
+    else result.set(name, null).set(overrideOf(name), value);
   }
   return [...result];
 }
@@ -150,7 +146,7 @@ function explainBounds(error: unknown): never {
     ...problemOf(error.failure),
     status: 422,
     hint: message.includes(overrideOf(CONFIG_OF[field]))
-      ? `use a value within the range; during an upgrade, first restart all controllers`
+      ? "use a value within the range"
       : `the broker settings group.share.min.${suffix} and group.share.max.${suffix} bound ${field}${perJob}`,
     errors: [{ pointer: `/${field}`, detail: message }],
   });

@@ -85,7 +85,7 @@ class Redrive {
 
   /** Returns the new progress, and the offset at which the next batch starts. */
   async #batch(before: PendingRange, from: number, max: number): Promise<{ range: PendingRange; next: number }> {
-    const { engine, target, inPlace } = this.#returning;
+    const { engine, target } = this.#returning;
     const read = await readDeadLetters(engine, target.queue, this.#topic, { ...before, from });
     const letters = read.letters.filter(({ record }) => !isHandled(before, record.offset));
     const { jobs, outcomes } = await prepareJobs(this.#returning, letters.slice(0, max), this.#deadlineMs);
@@ -94,8 +94,7 @@ class Redrive {
     const staysDead = (letter: DeadLetter) => ["needs_copy", "failed"].includes(outcomes.get(letter)?.type ?? "");
     const progress = (): PendingRange => {
       const upTo = from > before.from ? before.from : (taken.find(staysDead)?.record.offset ?? next);
-      // Copies also work during a rolling upgrade, whose earlier release cannot read offsets handled out of order.
-      const handled = inPlace === null ? [] : taken.filter((letter) => !staysDead(letter));
+      const handled = taken.filter((letter) => !staysDead(letter));
       const offsets = handled.map(({ record }) => record.offset);
       return { ...before, ...advance(before, upTo, offsets) };
     };

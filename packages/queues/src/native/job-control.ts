@@ -1,10 +1,9 @@
 /** Changes the state of single jobs without a receipt. Only Vitrine's brokers can do that (QD9). */
 import { httpProblem, type Problem } from "@vitrine/api";
-import { type Uuid, VERSION, ZERO_UUID } from "@vitrine/core";
+import { type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { brokerCall, pollUntil } from "@vitrine/kafka-client";
+import { pollUntil } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
-import { ApiKey, JOB_CONTROL, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
 import type { QueueTarget } from "../backend.ts";
 import type { JobSource } from "../dead-letters/headers.ts";
 import { Settler } from "./settler.ts";
@@ -16,21 +15,8 @@ const NO_DELIVERY = { leaseId: ZERO_UUID, deliveryCount: 1, stateEpoch: 0 };
 export class JobControl {
   readonly #settler: Settler;
 
-  private constructor(engine: Engine) {
+  constructor(engine: Engine) {
     this.#settler = new Settler(engine);
-  }
-
-  /** A coordinator of an earlier release would confirm a reopened job without storing it. */
-  static async open(engine: Engine): Promise<JobControl> {
-    const request = newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: VERSION });
-    request.unknownTags = [jsonTag(QUEUE_TAG, JOB_CONTROL)];
-    const brokers = engine.brokers().filter(({ fenced }) => !fenced);
-    const checks = brokers.map(async ({ id }) => {
-      const response = await brokerCall(engine, ApiKey.ApiVersions, request, { node: id });
-      if (tagJson(response, QUEUE_TAG) !== JOB_CONTROL) throwProblem(notUpgraded(id));
-    });
-    await Promise.all(checks);
-    return new JobControl(engine);
   }
 
   async reopen(queue: string, topicId: Uuid, job: JobSource): Promise<"returned" | "needs_copy" | Problem> {
@@ -73,15 +59,5 @@ function notReady(job: JobSource): Problem {
     detail: `the ${nameOf(job)} is still being dead-lettered, or its partition has too many open jobs`,
     hint: "retry when the workers have completed some jobs",
     retriable: true,
-  });
-}
-
-function notUpgraded(broker: number): Problem {
-  return httpProblem({
-    status: 501,
-    slug: "upgrade-incomplete",
-    title: "Upgrade incomplete",
-    detail: `broker ${broker} runs an earlier release, which cannot change single jobs`,
-    hint: "upgrade all brokers; until then, a redrive works with ?mode=copy",
   });
 }

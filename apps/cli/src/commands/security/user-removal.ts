@@ -33,7 +33,7 @@ export async function enableUser(api: ClusterApi, name: string, options: CommonO
 }
 
 export async function listDependents(api: ClusterApi, name: string, options: CommonOptions): Promise<void> {
-  const dependents = await api.json<UserDependents>("GET", `${userPath(name)}/dependents`);
+  const dependents = await dependentsOf(api, name);
   const lines = describe(`These depend on ${name}`, dependents);
   await printLines(options, dependents, lines.length > 0 ? lines : [`No queues or queries depend on ${name}.`]);
 }
@@ -85,9 +85,8 @@ async function promptForNewOwner(api: ClusterApi, name: string): Promise<string 
   return value.trim() || undefined;
 }
 
-/** A server of an earlier release does not have the route. */
-async function dependentsOf(api: ClusterApi, name: string): Promise<UserDependents> {
-  return (await api.find<UserDependents>(`${userPath(name)}/dependents`)) ?? NONE;
+function dependentsOf(api: ClusterApi, name: string): Promise<UserDependents> {
+  return api.json("GET", `${userPath(name)}/dependents`);
 }
 
 function transfer(api: ClusterApi, name: string, to: string): Promise<UserDependents> {

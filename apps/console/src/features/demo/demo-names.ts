@@ -6,7 +6,7 @@ const DAY_MS = 86_400_000;
 
 /**
  * The resources of the demo pipeline. A hash of the cluster ID tells them from a user's, so that any browser finds
- * them again without stored state. It is in a topic setting; release 0.4.0 put it in the names.
+ * them again without stored state. It is in a topic setting, or in the names of a pipeline that 0.4.0 stored.
  */
 export function demoNames(clusterId: string) {
   let hash = 0x811c9dc5;

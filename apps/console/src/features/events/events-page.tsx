@@ -5,7 +5,6 @@ import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
 import { eventKey, eventLog } from "../../live/event-log.ts";
-import { isPointInTime } from "../../live/point-in-time.ts";
 import { useEvents, useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
@@ -43,8 +42,7 @@ export function EventsPage() {
   const node = parseInteger(search["node"], { min: 0, max: 2_147_483_647 });
   const topic = useDeferredValue(search["topic"] ?? "");
   const internal = search["internal"] === "1";
-  // Older links name the event in `at`, which now selects a point in time.
-  const selected = search["event"] ?? (isPointInTime(search["at"]) ? null : (search["at"] ?? null));
+  const selected = search["event"] ?? null;
   const found = useMemo(
     () => events.filter(({ e }) => matchesFilter(e, { type, node, topic, internal })),
     [events, type, node, topic, internal],
@@ -136,7 +134,7 @@ export function EventsPage() {
       {selected !== null && (
         <EventDrawer
           event={findEvent(selected) ?? events.find((event) => eventKey(event) === selected)}
-          onClose={() => change({ event: undefined, ...(isPointInTime(search["at"]) ? {} : { at: undefined }) })}
+          onClose={() => change({ event: undefined })}
         />
       )}
     </Page>

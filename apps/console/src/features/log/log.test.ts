@@ -46,8 +46,8 @@ describe("many partitions", () => {
     ["", 20, []],
     ["open=14,3,14,20,x", 20, [14, 3]],
     ["open=1,2,3,4,5,6,7", 20, [1, 2, 3, 4, 5, 6]],
-    ["strips=14&record=9:120&log=2:..88", 20, [14, 9, 2]],
-    ["open=none&strips=14", 20, []],
+    ["record=9:120&log=2:..88", 20, [9, 2]],
+    ["open=none&record=14:0", 20, []],
   ])("PV13: ?%s of %d partitions expands %j", (query, count, expected) => {
     expect(expandedPartitions(parseSearch(`?${query}`), count)).toEqual(expected);
   });

@@ -7,13 +7,12 @@ import { parseAnchors } from "./anchor.ts";
 export const EXPANDED_MAX = 6;
 
 /**
- * The expanded partitions, in the order in which they are drawn. `open` lists them. Links from earlier releases have no
- * `open`, and name a partition with `strips`, `log` or `record`.
+ * The expanded partitions, in the order in which they are drawn. `open` lists them. A link without it names a
+ * partition with `log` or `record`.
  */
 export function expandedPartitions(search: Search, partitionCount: number): number[] {
   if (partitionCount <= EXPANDED_MAX) return Array.from({ length: partitionCount }, (_, partition) => partition);
   const named = search["open"]?.split(",") ?? [
-    search["strips"],
     search["record"]?.split(":")[0],
     ...Array.from(parseAnchors(search["log"]).keys(), String),
   ];

@@ -27,7 +27,6 @@ export function nodeUsers(broker: Broker, adminFor: (actor: Actor) => Admin): Us
       (body) => body.responses[0],
     );
     for (const row of responses) check(row.errorCode, row.errorMessage, `user ${change.name} cannot be changed`);
-    return responses.length > 0;
   };
   const deadLettersOf = (group: string) => {
     const configs = configOf(broker.image, "group", group);

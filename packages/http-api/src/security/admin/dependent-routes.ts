@@ -12,7 +12,7 @@ import { addRoute } from "../../routes/add-route.ts";
 import { bodies, replies } from "../../routes/schemas.ts";
 import type { ServiceAddresses } from "../../services/service-routes.ts";
 import { ownedQueries } from "./owned-queries.ts";
-import { rejectUnsupported, UserParams } from "./user-routes.ts";
+import { UserParams } from "./user-routes.ts";
 import type { RouteList } from "../../routes/route-list.ts";
 
 export function dependentRoutes(routes: RouteList, context: HttpContext, addresses: () => ServiceAddresses): void {
@@ -67,8 +67,7 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
       // The SQL service checks all queries before it transfers one, so it goes first.
       const queries = found.queries.length > 0 ? await ownedQueries(request, addresses(), { user, to }) : [];
       if (store !== undefined && found.queues.length > 0) {
-        const transfer = store.transferQueues(user, owner, actor);
-        if (!(await withSideEffects("possible", transfer))) rejectUnsupported(store, "transfer queues");
+        await withSideEffects("possible", store.transferQueues(user, owner, actor));
         await request.admin.awaitPropagation();
       }
       return { ...found, queries };

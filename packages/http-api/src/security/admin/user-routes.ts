@@ -127,10 +127,10 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
         rejectInvalid("a new user needs a password or a role");
       // A cluster without an authorizer rejects this, and then the password must not have been set.
       if (role) await admin.describeAcls({ principal: USER_TYPE + name });
-      if (disabled && !(await store?.change(name, "disable", actor))) rejectUnsupported(store, "disable a user");
+      if (disabled) await (store ?? rejectUnsupported("disable a user")).change(name, "disable", actor);
       if (password !== undefined) await setPassword(admin, name, password).catch(explainSuperUser(name));
       const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
-      if (enables && !(await store?.change(name, "enable", actor))) rejectUnsupported(store, "enable a user");
+      if (enables) await store?.change(name, "enable", actor);
       const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
       await awaitVisible(admin, async () => {
         const { mechanisms: stored = [], acls: listed = [] } = (await readUser(admin, name)) ?? {};
@@ -163,9 +163,8 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
         checkName(name, false);
       }
       checkCaller(principal, name, "delete");
-      const keepsDenials =
-        !(await store?.change(name, "delete", actor)) &&
-        (await deleteWithKafkaRequests(admin, user ?? rejectUnsupported(store, "delete an SSO user")));
+      await store?.change(name, "delete", actor);
+      const keepsDenials = store === undefined && (await deleteWithKafkaRequests(admin, user!));
       await awaitVisible(admin, async () => {
         const { mechanisms = [], acls = [] } = (await readUser(admin, name)) ?? {};
         return mechanisms.length === 0 && acls.every(({ permission }) => permission === "DENY" && keepsDenials);
@@ -243,10 +242,8 @@ function checkName(name: string, hasPassword: boolean): void {
     rejectInvalid(`HTTP Basic authentication cannot send the user name ${quoted}; choose one without a colon`);
 }
 
-export function rejectUnsupported(store: UserStore | undefined, action: string): never {
-  const detail = store
-    ? `cannot ${action}, because the active controller runs an earlier release; finish the upgrade first`
-    : `cannot ${action} on an attached or unsecured cluster; use DENY ACLs, or vitrine up --secure`;
+function rejectUnsupported(action: string): never {
+  const detail = `cannot ${action} on an attached or unsecured cluster; use DENY ACLs, or vitrine up --secure`;
   return rejectRequest({ status: 501, slug: "user-states-unsupported", title: "Not supported", detail });
 }
 

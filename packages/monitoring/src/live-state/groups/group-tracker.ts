@@ -171,7 +171,7 @@ export class GroupTracker {
     const fields = { ...coordinatedColumns.fields(row) };
     const known = this.#groups.get(fields.group);
     if (known !== undefined && known.fields.coordinator_epoch > fields.coordinator_epoch) return;
-    if (fields.last_topics?.length === 0) fields.last_topics = NONE;
+    if (fields.last_topics.length === 0) fields.last_topics = NONE;
     const members = fields.members === "[]" ? NONE : (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
     const before = new Map(known?.members.map((member) => [member.member_id, this.assignedMs(member)]));
     for (const member of members) {
