@@ -7,7 +7,8 @@ import { usePostgres } from "../../../test/postgres-server.ts";
 import type { Database } from "../database.ts";
 import { fieldType } from "../field-type.ts";
 import { binderFor } from "./column-value.ts";
-import type { Cell, RowChange } from "./row-change.ts";
+import type { Cell } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 
 type Source = Partial<Cell> & { readonly origin?: RowChange["origin"] };

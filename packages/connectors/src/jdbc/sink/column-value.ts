@@ -5,7 +5,8 @@ import { normalizeDecimal } from "@vitrine/formats/decimal";
 import type { Column, Database, SqlValue } from "../database.ts";
 import { type ColumnKind, bytesOf } from "../field-type.ts";
 import { dateText, decimalText, isSameNumber } from "../value-text.ts";
-import { type Cell, type RowChange, excerpt } from "./row-change.ts";
+import { type Cell, excerpt } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 
 export type Binder = (cell: Cell, origin: RowChange["origin"]) => SqlValue;

@@ -5,7 +5,8 @@
 import type { TopicOffset } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
 import { parsesText, retypeStatement } from "./outdated-table.ts";
-import type { Cell, RowChange } from "./row-change.ts";
+import type { Cell } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import { StopError } from "./sink-options.ts";
 import type { TargetColumn, TargetTable } from "./table-shapes.ts";
 

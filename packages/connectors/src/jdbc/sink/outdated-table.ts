@@ -1,7 +1,8 @@
 /** Recognizes a change event that was rejected because its table has not followed a migration of the source (IO49). */
 import { type Database, quoted } from "../database.ts";
 import type { FieldType } from "../field-type.ts";
-import type { Cell, RowChange } from "./row-change.ts";
+import type { Cell } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 import type { TargetColumn, TargetTable } from "./table-shapes.ts";
 

@@ -7,7 +7,8 @@
  */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { quoted } from "../database.ts";
-import { type Cell, type RowChange, excerpt, kindOf } from "./row-change.ts";
+import { type Cell, excerpt, kindOf } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import { StopError } from "./sink-options.ts";
 import type { TargetTable } from "./table-shapes.ts";
 

@@ -2,7 +2,8 @@ import { type ConnectValue, DATE, type Schema, type SinkRecord, parseJson } from
 import { describe, expect, test } from "vitest";
 import { type RecordOptions, event, movedFrom, movedTo, record, struct, typed } from "../../../test/jdbc.ts";
 import { exactHeader } from "../exact-values.ts";
-import { type Cell, excerpt, kindOf, rowChange } from "./row-change.ts";
+import { type Cell, excerpt, kindOf } from "./cell.ts";
+import { rowChange } from "./row-change.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 
 type Options = Partial<SinkOptions>;

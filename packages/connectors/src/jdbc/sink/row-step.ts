@@ -2,7 +2,8 @@
 import { type SinkRecord, jsonOf } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
 import { type Database, type SqlRow, type SqlValue, quoted } from "../database.ts";
-import type { Cell, RowChange } from "./row-change.ts";
+import type { Cell } from "./cell.ts";
+import type { RowChange } from "./row-change.ts";
 import type { InsertMode, SinkOptions } from "./sink-options.ts";
 import type { TargetColumn, TargetTable } from "./table-shapes.ts";
 

@@ -1,7 +1,9 @@
 /** The columns of the target tables, which are created or added if the settings allow it (IO43). */
 import { type Column, type Database, type Table, qualified, quoted } from "../database.ts";
 import { type Binder, binderFor } from "./column-value.ts";
-import { type Cell, type RowChange, kindOf, objectIn, stringIn } from "./row-change.ts";
+import { type Cell, kindOf, objectIn } from "./cell.ts";
+import { stringIn } from "./key-cells.ts";
+import type { RowChange } from "./row-change.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 
 export interface TargetColumn extends Column {
