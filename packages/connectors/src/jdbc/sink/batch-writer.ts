@@ -1,22 +1,15 @@
 /** Writes changes, and the progress of their tables, in one transaction (IO40, IO41a, IO42b). */
 import type { SinkRecord } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
-import { type TimedKey, admitName, admitTypes, hasEarlierKey, noteKey, noteKeyChange } from "./feed-shape.ts";
+import { type TimedKey, hasEarlierKey, noteKey, noteKeyChange } from "./feed-shape.ts";
 import type { ProgressStore } from "./progress-store.ts";
-import { checkTextIsKept } from "./reinterpreted-text.ts";
+import { admitTypes, checkTextIsKept } from "./reinterpreted-text.ts";
 import { type RowStep, keyOf, rowStep } from "./row-step.ts";
 import type { RowWriter } from "./row-writer.ts";
+import { admitName, checkNameIsFree } from "./shared-names.ts";
 import { type SinkOptions, StopError } from "./sink-options.ts";
 import type { Planned } from "./source-order.ts";
-import {
-  type TableProgress,
-  type Verdict,
-  admitRow,
-  admitTruncate,
-  checkNameIsFree,
-  locate,
-  noteEmpty,
-} from "./table-progress.ts";
+import { type TableProgress, type Verdict, admitRow, admitTruncate, locate, noteEmpty } from "./table-progress.ts";
 import type { TableShapes, TargetTable } from "./table-shapes.ts";
 
 export interface BatchWriterParts {
@@ -79,7 +72,7 @@ export class BatchWriter {
       // A truncate counts even if its table does not exist: its other copies must not delete the rows that follow.
       const table = change.type === "truncate" ? undefined : (shapes.known(change) ?? (await shapes.prepare(change)));
       if (table !== null) bound.push({ record, change, step: table ? rowStep(change, record, table, options) : null });
-      if (table && checksText && change.event.isChange) checkTextIsKept(change, table);
+      if (table && checksText && change.event.isChange) checkTextIsKept(change, table, database);
     }
     this.#checkProgressIsStored(bound);
     let targets: ReadonlyMap<string, Target> = new Map();

@@ -1,14 +1,10 @@
 /**
- * Compares a change with what its topic has written to the table before: the table's name, the fields' types and the
- * key. The table alone cannot show such a difference, because its owner may have chosen it. No I/O.
+ * What a topic has written to a table: its name, the fields' types and the key. The table alone cannot show that a
+ * change differs in them, because its owner may have chosen them. This file follows the key (IO49c). No I/O.
  */
 import type { TopicOffset } from "@vitrine/connect/plugin";
-import { type Database, quoted } from "../database.ts";
-import { parsesText, retypeStatement } from "./outdated-table.ts";
-import type { Cell } from "./cell.ts";
 import type { RowChange } from "./row-change.ts";
 import { StopError } from "./sink-options.ts";
-import type { TargetColumn, TargetTable } from "./table-shapes.ts";
 
 /** Stored with the table's progress. */
 export interface FeedShape {
@@ -26,68 +22,6 @@ export interface TimedKey {
   readonly sentMs: number;
   /** Its record, as `partition@offset`. */
   readonly at: string;
-}
-
-/** The CDC source of 0.6 sent these as text, without naming the column's type. */
-const SPECIAL_VALUE = /^-?(?:NaN|[Ii]nfinity)$|^\{(?:\{|.*(?:NaN|[Ii]nfinity))/;
-
-/** Throws if the change reaches the table only because the sink or the database has altered its name (IO43b). */
-export function admitName(feeds: readonly FeedShape[], own: FeedShape, change: RowChange, format: string): void {
-  const { givenTable: name, event } = change;
-  for (const feed of feeds) {
-    const { naming } = feed;
-    if (naming?.format !== format || naming.name === name) continue;
-    // The same rows, under a name that a new transform gives them.
-    if (feed === own && naming.source === event.table) continue;
-    throw new StopError(
-      `it has the rows of ${naming.name}, and ${name} would get the same table, because names lose their case, ` +
-        "their dots or what follows 63 bytes; rename that topic with the RegexRouter transform, or give it a sink " +
-        `with another table name. To merge the rows, rename it to ${naming.name}`,
-    );
-  }
-  if (own.naming?.name !== name || own.naming.format !== format) own.naming = { format, name, source: event.table };
-}
-
-/** Throws if a field has a new type whose values its column would convert, as `integer` does with "007" (IO49b). */
-export function admitTypes(feed: FeedShape, change: RowChange, table: TargetTable, database: Database): void {
-  const kinds = new Map(feed.kinds);
-  let hasChanged = false;
-  for (const cell of [...change.keys, ...change.others]) {
-    const column = table.column(cell.name);
-    if (cell.type === null || column === undefined || column.generated === "computed") continue;
-    const kind = cell.type.isArray ? `${cell.type.kind}[]` : cell.type.kind;
-    const earlier = kinds.get(cell.name);
-    if (kind === earlier) continue;
-    if (earlier !== undefined && converts(database, column, cell)) {
-      if (cell.value === null || (typeof cell.value === "string" && SPECIAL_VALUE.test(cell.value))) continue;
-      throw new StopError(
-        `the type of ${cell.name} was changed from ${earlier} to ${kind}, and the column would alter its values; ` +
-          `${retypeFix(database, table, column, cell, change.keys.includes(cell))} and restart the task`,
-      );
-    }
-    kinds.set(cell.name, kind);
-    hasChanged = true;
-  }
-  if (hasChanged) feed.kinds = [...kinds].filter(([field]) => table.column(field) !== undefined);
-}
-
-function converts({ dialect }: Database, column: TargetColumn, { type }: Cell): boolean {
-  const { kind, isArray } = type!;
-  if (dialect === "sqlite") return kind === "text" && !isArray && parsesText(dialect, column);
-  if (kind === "text") return parsesText(dialect, column) || (column.isArray && !isArray);
-  if (kind === "jsontext") return column.type === "jsonb";
-  return column.type === "bool" && kind !== "boolean";
-}
-
-function retypeFix(database: Database, table: TargetTable, column: TargetColumn, cell: Cell, isKey: boolean): string {
-  if (database.dialect === "postgresql") return `run ${retypeStatement(database, table, column, cell.type!)}`;
-  const [name, spare, alter] = [quoted(column.name), quoted(`${column.name}_text`), `ALTER TABLE ${table.sqlName}`];
-  // SQLite can neither retype a column nor drop a key.
-  if (isKey) return `move the rows to a table of the same name in which ${name} is TEXT,`;
-  return (
-    `run ${alter} ADD ${spare} TEXT; UPDATE ${table.sqlName} SET ${spare} = ${name}; ${alter} DROP ${name}; ` +
-    `${alter} RENAME ${spare} TO ${name}`
-  );
 }
 
 function timedKeyOf({ keys, event }: RowChange, { partition, offset }: TopicOffset): TimedKey {

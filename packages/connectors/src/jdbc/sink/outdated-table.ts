@@ -45,15 +45,14 @@ export async function migrationFor(
   return null;
 }
 
-export function retypeStatement(database: Database, table: TargetTable, column: TargetColumn, type: FieldType): string {
+export function retypeStatement(
+  database: Database,
+  table: TargetTable,
+  column: TargetColumn,
+  type: Pick<FieldType, "kind" | "isArray">,
+): string {
   const [name, wanted] = [quoted(column.name), database.columnType(type.kind, type.isArray)];
   return `ALTER TABLE ${table.sqlName} ALTER COLUMN ${name} TYPE ${wanted} USING ${name}::${wanted}`;
-}
-
-/** Whether the column has a type that the sink creates, and stores what a text means instead of the text. */
-export function parsesText(dialect: Database["dialect"], { type }: TargetColumn): boolean {
-  if (dialect === "sqlite") return /int|real|floa|doub|numeric|decimal|bool/.test(type);
-  return SQL_TYPES.has(type) || type === "point" || type === "varbit";
 }
 
 async function accepts(database: Database, column: TargetColumn, type: string, cell: Cell): Promise<boolean> {

@@ -126,27 +126,6 @@ function forgetLoss(feed: Feed): void {
   for (const at of Object.values(feed.partitions)) at.lostOffset = -1;
 }
 
-/** What a name keeps on its way through a topic's name to a table's. */
-const blurred = (name: string) => name.replaceAll(/\W/g, "_").toLowerCase();
-
-/**
- * Throws if the table has rows of another source table only because their names became equal, as do "Items" and items,
- * or any two names of two Chinese characters (IO42c). A table that is not named after them was chosen to merge them.
- */
-export function checkNameIsFree({ feeds }: TableProgress, source: string | null, table: string): void {
-  if (source === null) return;
-  for (const { sources } of feeds)
-    for (const other of sources) {
-      if (other === null || other === source || blurred(other) !== blurred(source)) continue;
-      if (!blurred(table).includes(blurred(source.slice(source.indexOf(".") + 1)))) continue;
-      throw new StopError(
-        `the source tables ${other} and ${source} both get this name, so their rows would replace each other; ` +
-          "rename or exclude one in the source and copy again, or write their topics to other tables. If one was " +
-          "renamed to the other, delete the table's row in the sink's progress table",
-      );
-    }
-}
-
 /** Updates the progress as if the verdict were carried out. `isLenient`: it never throws a `StopError`. */
 export function admitRow(progress: TableProgress, row: RowArrival, isLenient: boolean): Verdict {
   const { feed, at } = locate(progress, row);
