@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
-import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
+import { earlierRelease, PREVIOUS_RELEASE } from "../../fixtures/cluster/earlier-release.ts";
 import { jsonLines, post, runSql } from "../../fixtures/http/sql-client.ts";
 import { startSqlServer } from "../../fixtures/http/sql-server.ts";
 import { followTable, sortedRows as sorted } from "../../fixtures/http/table-subscription.ts";
@@ -197,7 +197,7 @@ test("XC9 a push query that stays open counts from zero, and keeps its LIMIT", T
   expect([await next(), (await lines.next()).done]).toEqual([["home", 1], true]);
 });
 
-describeWith(earlierRelease("0.5.0"), "a SQL server of release 0.5.0", ({ entry }) => {
+describeWith(earlierRelease(PREVIOUS_RELEASE), "a SQL server of the previous release", ({ entry }) => {
   test("XC8 it runs the same applications, also after a kill between the two steps", TEST, async () => {
     await using cluster = await startCluster({ ephemeral: true, args: ["--brokers", "1"] });
     const stateDir = mkdtempSync(join(tmpdir(), "vitrine-sql-clear-"));

@@ -55,7 +55,7 @@ export async function startStopped(isSelected: Selection, { writer, contextOf }:
   const depthOf = ({ definition }: StoredQuery) =>
     queriesBefore(definition.plan.root, before, () => true).queries.length;
   const stopped = [...before.queries.values()].filter((query) => isStopped(query) && isSelected(query));
-  for (const { definition, sql, creator, isPaused } of stopped.toSorted((a, b) => depthOf(a) - depthOf(b))) {
+  for (const { definition, sql, creator } of stopped.toSorted((a, b) => depthOf(a) - depthOf(b))) {
     const { id } = definition;
     await writer.change(sql, contextOf, ({ state, host }) => {
       const query = state.queries.get(id);
@@ -63,13 +63,6 @@ export async function startStopped(isSelected: Selection, { writer, contextOf }:
       const applicationId = newApplicationId(host, id);
       return { change: { kind: "query", query: { ...query.definition, applicationId, latestTopics: [] } }, creator };
     });
-    // To release 0.5.0 it is a new query, which is not paused.
-    if (isPaused)
-      await writer.change(`PAUSE ${id};`, contextOf, ({ state }) =>
-        state.queries.get(id)?.isPaused
-          ? { change: { kind: "pause", queries: [id], isAll: false } }
-          : { unchanged: `query ${id} has been resumed or terminated` },
-      );
   }
 }
 
