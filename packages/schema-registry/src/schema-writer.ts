@@ -165,7 +165,7 @@ export class SchemaWriter {
   }
 }
 
-/** Errors that leave the current writer unknown: no transaction yet, an older broker, or no permission. */
+/** Errors that leave the current writer unknown: no transaction yet, an Apache Kafka before 3.0, or no permission. */
 const WRITER_UNKNOWN: ReadonlySet<ErrorName> = new Set([
   "TRANSACTIONAL_ID_NOT_FOUND",
   "UNSUPPORTED_VERSION",

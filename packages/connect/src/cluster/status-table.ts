@@ -30,7 +30,7 @@ export interface Progress {
   /** A sink's consumer lag; null for a source, or a sink that is not consuming. */
   readonly lag: number | null;
   readonly lastError: string | null;
-  /** Why the task cannot reach its source or target now (CN44). Absent in statuses of earlier releases. */
+  /** Why the task cannot reach its source or target now (CN44). A stored status may lack it. */
   readonly connectionError?: string | null;
   /** What an operator must fix although the task runs (CN65). Absent unless the task reports problems. */
   readonly problems?: readonly string[];

@@ -1,6 +1,6 @@
 /**
  * Settings of Kafka's Connect runtime that select or route data and are not implemented (CN29). They are checked when a
- * connector is created or changed, so connectors that an earlier release accepted keep running.
+ * connector is created or changed, so stored connectors keep running.
  */
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";

@@ -1,4 +1,4 @@
-/** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
+/** Moves a sink's offsets that an earlier release stored in `connect-NAME` to `consumer.override.group.id`, once. */
 import type { TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";

@@ -77,7 +77,7 @@ class SourceLoop {
         counters.lastError = message;
       },
       onSkip: framework.pipeline.errors.tolerate ? onSkip : null,
-      // The suffix must stay, so that a task fences a predecessor that runs an earlier release.
+      // The suffix must stay, so that a task fences a predecessor that runs the previous release.
       ...(host.transactions && { transactionalId: `${host.transactions.prefix}-${connector}-${task}-0` }),
     });
   }

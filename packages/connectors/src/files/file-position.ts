@@ -26,7 +26,7 @@ export interface LastRead {
   readonly isOpen: boolean;
 }
 
-/** Offsets of earlier releases, and offsets set by hand, lack some of the fields. */
+/** Stored offsets of earlier releases, and offsets set by hand, lack some of the fields. */
 export function filePositionOf(offset: Position): FilePosition {
   const number = (name: keyof FilePosition) => {
     const value = ownValue(offset, name) ?? null;
@@ -46,7 +46,7 @@ export function filePositionOf(offset: Position): FilePosition {
   };
 }
 
-/** Null for an offset of an earlier release, and for one that was reset or set by hand. */
+/** Null for a stored offset of an earlier release, and for one that was reset or set by hand. */
 export function lastReadOf(offset: Position, isOpen = false): LastRead | null {
   const { modifiedMs, sizeBytes } = offset;
   if (typeof modifiedMs !== "number" || typeof sizeBytes !== "number") return null;

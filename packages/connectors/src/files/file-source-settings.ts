@@ -271,7 +271,7 @@ function spoolDirFormatOf(config: FileSourceConfig) {
   return SPOOL_DIR_FORMATS.get(name.trim().replace(/^.*\./, ""));
 }
 
-/** Releases up to 0.6 gave each cell of `typed-csv` its own type. */
+/** Each cell of `typed-csv` has its own type, for a connector with stored offsets of a release up to 0.6 (IO17a). */
 export const PER_CELL_TYPES = "per-cell";
 
 /**

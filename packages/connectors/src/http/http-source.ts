@@ -68,7 +68,7 @@ class HttpSourceTask implements SourceTask {
     const [stored = null] = await offsets([this.#partition]);
     if (stored === null) return;
     const { list, markPointer } = this.#identity;
-    // Offsets of earlier releases have neither field.
+    // Stored offsets of earlier releases have neither field.
     const isSameField = markPointer === null || (stored["markPointer"] ?? markPointer) === markPointer;
     if ((stored["list"] ?? list) === list && isSameField) this.#progress = { ...BEGINNING, ...stored };
     else log("info", "the request or its pointers have changed, so the list is read from http.offset.initial");

@@ -9,11 +9,11 @@ import { type Bookmark, overlapStart, type Steps, withItems, withStep } from "./
 
 /** How far the list was read: its mark is the greatest one written. */
 export interface ListPosition extends Bookmark {
-  /** Digests of the written items that have this mark. Earlier releases stored CRC-32 numbers. */
+  /** Digests of the written items that have this mark. A stored offset may have CRC-32 numbers. */
   readonly seen: readonly (string | number)[];
   /** For time marks: the previous mark, from which the next request starts (IO35). */
   readonly overlap?: Mark | null;
-  /** The overlap (IO38). Earlier releases stored none. */
+  /** The overlap (IO38). A stored offset may lack it. */
   readonly steps?: Steps;
 }
 

@@ -7,9 +7,9 @@ export interface LogPosition {
   readonly lsn: bigint;
   /** The number of processed changes of the transaction that commits at `lsn`. */
   readonly change: number;
-  /** The system identifier of the database cluster. Offsets of earlier releases have none. */
+  /** The system identifier of the database cluster. A stored offset may lack it. */
   readonly system: string | null;
-  /** Changes with each failover or point-in-time restore. Offsets of earlier releases have none. */
+  /** Changes with each failover or point-in-time restore. A stored offset may lack it. */
   readonly timeline?: number | undefined;
   /** The progress of incremental snapshots at this position, as JSON. */
   readonly incremental?: string | undefined;
@@ -53,7 +53,7 @@ export function slotOf(offset: Position | null): SlotRecord | null {
   return { name, state: state === "created" || state === "dropped" ? state : "found" };
 }
 
-/** Whether records up to this offset have the legacy types. Earlier releases stored `change`, but no `system`. */
+/** Whether records up to this offset have the legacy types. A stored `change` without `system` also means that. */
 export function hasLegacyTypes(offset: Position | null): boolean {
   return offset !== null && (offset["legacy_types"] === true || ("change" in offset && !("system" in offset)));
 }
@@ -93,7 +93,7 @@ export function resumeProblem(position: LogPosition, server: ServerState, trusts
     return `${stored} is beyond the end of the server's log, ${lsnText(server.endLsn)}, as after a restore`;
   if (slot === null) return `the slot does not exist, so the changes after ${stored} are lost`;
   if (slot.isLost) return `PostgreSQL has invalidated the slot, so the changes after ${stored} are lost`;
-  // Earlier releases advanced an idle slot without storing the position.
+  // A stored offset without `system` may be behind an idle slot, although it misses no change.
   if (slot.confirmedLsn > position.lsn && position.system !== null && !trustsSlot)
     return `the slot was recreated or advanced to ${lsnText(slot.confirmedLsn)}, so changes after ${stored} are lost`;
   return null;

@@ -78,7 +78,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
 
   const replication = await connections.openReplication(replicationName(connector));
   const isDropped = plan.slot?.state === "dropped";
-  // The offsets of earlier releases name no slot.
+  // Stored offsets of earlier releases name no slot.
   const recorded = isDropped ? null : (plan.slot?.name ?? (plan.position && DEFAULT_SLOT));
   const slot = config["slot.name"] ?? recorded ?? (await chooseSlot(client, connector, database));
   const unlock = await lockSlot(client, slot);

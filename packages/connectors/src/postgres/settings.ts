@@ -238,7 +238,7 @@ const UNSUPPORTED = {
   "message.prefix.include.list": unsupportedSetting("logical decoding messages are not captured; use an outbox table"),
   "snapshot.query.mode": unsupportedSetting("use snapshot.select.statement.overrides", "select_all"),
   "replica.identity.autoset.values": unsupportedSetting("run ALTER TABLE ... REPLICA IDENTITY yourself"),
-  // Only `validate` rejects it, because earlier releases stored and ignored it.
+  // Only `validate` rejects it, because a stored connector may have it, and must still start.
   "slot.drop.on.stop": { type: "string", doc: "Not supported.", default: "false", hidden: true },
   "slot.stream.params": unsupportedSetting("select tables with the publication and the include lists"),
   "database.initial.statements": unsupportedSetting("set session parameters with ALTER ROLE ... SET"),

@@ -3,7 +3,7 @@
 export interface StreamPosition {
   /** The id of the last entry read. */
   readonly id: string;
-  /** That entry's checksum. Null for an id from the configuration or from an earlier release. */
+  /** That entry's checksum. Null for an id from the configuration or a stored offset without one. */
   readonly crc32: number | null;
   /** How many entries had been added to the stream up to that one; null if unknown. */
   readonly entriesRead: number | null;

@@ -44,7 +44,7 @@ async function writeBatch(target: Target, buffer: PartitionBuffer, batch: readon
     let existing = await store.create(object);
     if (existing === null) continue;
     if (existing.metadata?.["topic-id"] !== origin) {
-      // Objects of earlier releases have no metadata. Equal bytes at least show that nothing would be added.
+      // A stored object may have no metadata. Equal bytes at least show that nothing would be added.
       if (existing.isSame && existing.metadata?.["topic-id"] === undefined) continue;
       if (existing.metadata === null)
         warn(`${object.key} exists and cannot be read, so records may be stored twice; allow s3:GetObject`);

@@ -75,7 +75,7 @@ export class SchemalessColumns {
   /** By the topic's prefix and the field's name in lower case: query engines do not tell `id` from `ID`. */
   readonly #topics = new Map<string, Map<string, Field>>();
 
-  /** As in 0.6: a long fraction is rounded in its column, and exact among the rescued fields. */
+  /** With 0.6's defaults, a long fraction is rounded in its column, and exact among the rescued fields. */
   readonly #rounds: boolean;
 
   constructor(store: ObjectStore, warn: (message: string) => void, rounds: boolean) {

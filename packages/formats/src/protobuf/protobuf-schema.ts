@@ -51,7 +51,7 @@ export class ProtobufSchema implements ParsedSchema {
     return printProto(this.#normal(), this.#compiled, this.#spellsEntries);
   }
 
-  /** Ignores differences in spelling, including how earlier releases printed the schema (SR57). */
+  /** Ignores differences in spelling, including how earlier releases stored the schema (SR57). */
   matches(stored: ParsedSchema, { isNormal, isLookup }: SchemaMatch): boolean {
     if (!(stored instanceof ProtobufSchema)) return false;
     const own = isNormal ? this.#normal() : this.#proto;

@@ -190,7 +190,7 @@ export class CatalogState {
           this.#endStopped((other) => other.id !== id && other.createsSink && other.plan.sink.name === plan.sink.name);
         const definition = { ...change.query, applicationId, latestTopics };
         const { resultStart } = change;
-        // Release 0.5.0 can start a query that is waiting, without recording where its results begin.
+        // A stored command of release 0.5.0 can start a waiting query without recording where its results begin.
         const rebuild = replaced?.awaitsRestart && resultStart === undefined ? undefined : replaced?.rebuild;
         const isPaused = replaced?.isPaused ?? false;
         this.queries.set(id, { definition, sql, creator, isPaused, ...(rebuild && { rebuild }) });
@@ -293,7 +293,7 @@ export class CatalogState {
     this.lastResults.set(sink.topic, { sink, areTransactional });
   }
 
-  /** Release 0.5.0 does not know the queries that await a restart, so its statements may take their sources. */
+  /** A stored command of release 0.5.0 may take the source or sink of a query that awaits a restart (XC8). */
   #endStopped(isAffected: (definition: QueryDefinition) => boolean): void {
     for (const [id, { definition, awaitsRestart }] of this.queries)
       if (awaitsRestart && isAffected(definition)) this.queries.delete(id);

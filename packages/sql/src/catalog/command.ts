@@ -20,15 +20,15 @@ export interface QueryDefinition {
   readonly createsSink: boolean;
   /** The topics whose earlier records the query has skipped (XC11). */
   readonly latestTopics: readonly string[];
-  /** The ids that the source topics had when it was created or rebuilt (XB2). Earlier releases do not record them. */
+  /** The ids that the source topics had when it was created or rebuilt (XB2). A stored command may lack them. */
   readonly sourceTopicIds?: readonly (readonly [topic: string, id: string])[];
   /** The partition count of the result topic, if the query's statement has created it (XP38). */
   readonly resultPartitions?: number;
   /** The session's overrides, and the defaults that were chosen for this query (XC22). */
   readonly properties: PropertyList;
-  /** The names of those defaults. Earlier releases apply them as overrides. */
+  /** The names of those defaults. */
   readonly defaulted?: readonly string[];
-  /** The statement's warnings (XP34), if it had any. Earlier releases neither write nor read it. */
+  /** The statement's warnings (XP34), if it had any. */
   readonly advice?: readonly Notice[];
 }
 
@@ -67,9 +67,9 @@ export type Change =
       readonly kind: "terminate" | "pause" | "resume";
       readonly queries: readonly string[];
       readonly isAll: boolean;
-      /** With "terminate": the queries await a restart (XC8). Release 0.5.0 ends them. */
+      /** With "terminate": the queries await a restart (XC8). */
       readonly isRestart?: true;
-      /** With "resume" of no queries, which changes nothing in release 0.5.0 (XC9). */
+      /** With "resume" of no queries (XC9). */
       readonly discardsReadState?: true;
       /** With `isRestart`: the queries are rebuilt with these definitions (XB1). */
       readonly rebuild?: { readonly sinceMs: number; readonly queries: readonly RebuiltQuery[] };
@@ -86,7 +86,7 @@ export interface Command {
   readonly revision: number;
   readonly sql: string;
   readonly creator: Principal;
-  /** Set if the command deletes topics, which any server may do. Earlier releases neither write nor read it. */
+  /** Set if the command deletes topics, which any server may do. */
   readonly actor?: Actor;
   readonly change: Change;
 }

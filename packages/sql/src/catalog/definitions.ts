@@ -14,7 +14,7 @@ export interface Format {
   /** KEY_SCHEMA_ID or VALUE_SCHEMA_ID: records are written with this schema. */
   readonly schemaId?: number;
   readonly schemaFullName?: string;
-  /** JSON values are read by the type header of a database source (XF20). Definitions up to 0.3.0 lack it. */
+  /** JSON values are read by the type header of a database source (XF20). A stored definition may lack it. */
   readonly readsTypeHeader?: true;
   /** How Protobuf represents null. */
   readonly nullableRepresentation?: "OPTIONAL" | "WRAPPER";
@@ -35,7 +35,7 @@ export interface KeyWindow {
   readonly calendar?: WindowCalendar;
   /** How long pull queries return a window, in stream time; null if it is not limited. */
   readonly retentionMs: number | null;
-  /** Older windows stay for as long as the topic has them (XV17). Release 0.4.0 ignores it. */
+  /** Older windows stay for as long as the topic has them (XV17). */
   readonly expiresWithTopic?: true;
 }
 

@@ -14,7 +14,7 @@ export interface Order {
   readonly lsn: number | null;
   /** The log position that all rows of one snapshot share (XD8). */
   readonly snapshot?: string;
-  /** The source table. The plans of release 0.6.0 take all events for those of one. */
+  /** The source table. Stored plans of release 0.6.0 take all events for those of one. */
   readonly table?: string;
 }
 
@@ -108,7 +108,7 @@ export function changeEventOf(record: ChangeRecord, keyOf: () => string | null, 
   const [op, after] = envelope === null ? ["tombstone"] : [envelope["op"], envelope["after"]];
   if (op === "t") {
     if (!headers.some(({ key }) => key === TRUNCATE_HEADER)) return { op: "truncate", order, timestampMs };
-    // The state of release 0.6.0 has no place for copies. Without an LSN, each precedes the rows of its millisecond.
+    // Stored state of 0.6.0 has no place for copies. Without an LSN, each precedes the rows of its millisecond.
     if (!isStrict) return { op: "truncate", order: { ...order, lsn: null }, timestampMs };
     const isOfRead = (source["snapshot"] ?? "false") !== "false";
     return { op: "truncate", order, timestampMs, isCopy: true, ...(isOfRead && { isOfRead }) };

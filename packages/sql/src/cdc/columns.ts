@@ -142,7 +142,7 @@ export function keyReader(step: StepOf<"changes">): (fields: Fields, isTyped: bo
 
 /**
  * The reader returns the columns other than the key's, and passes an example of each flaw to `onFlaw`. It returns
- * null for a row with an unknown value, except for a plan of release 0.6.0, which has NULL there.
+ * null for a row with an unknown value, except for a stored plan of release 0.6.0, which has NULL there.
  *
  * The newest event at the time of the statement tells which side is out of date. If an earlier row has another field,
  * the source has dropped that column, and the table is right to omit it. If an earlier row lacks one of that event's

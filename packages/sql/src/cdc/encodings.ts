@@ -58,7 +58,7 @@ export function statedDecoding({ name }: Field, encoding: string | undefined): D
   };
 }
 
-/** For the plans of release 0.6.0, which keep their results. */
+/** For stored plans of release 0.6.0, which keep their results. */
 export const guessedDecoding: Decoding = (value, type) => {
   if (type.kind === "DECIMAL") {
     if (typeof value === "object") return { name: "VariableScaleDecimal", scale: 0 };

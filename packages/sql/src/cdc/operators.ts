@@ -89,7 +89,7 @@ export function applyChangeEvents(context: BuildContext, step: StepOf<"changes">
   const store = Stores.keyValueStore<string, Entry>(`${step.id}-rows`, { key: serdes.string(), value: jsonSerde() });
   const keys = storeKeySerde(step.key.columns.map(({ type }) => type));
   const read = rowReader(step, (flaw, example) => context.onFlaw?.(flaw, example));
-  // In release 0.6.0, columns can only be appended. The flaws of a row also depend on the newest event.
+  // In a stored plan of 0.6.0, columns can only be appended. The flaws of a row also depend on the newest event.
   const columnCount = step.key.columns.length + step.values.length;
   const earlierLayout = `${columnCount}${step.columnOrigin === "list" ? "" : "*"}@${step.newestEvent?.sentMs ?? 0}`;
   const layout = step.revision === undefined ? earlierLayout : `#${step.revision}`;

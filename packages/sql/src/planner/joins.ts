@@ -163,7 +163,7 @@ function hasReproducibleKey({ key, partitions }: Stage, { trustsStructKeys = fal
   return key.columns[0]!.type.kind !== "STRUCT" || partitions === 1 || trustsStructKeys;
 }
 
-/** Whether a plan joins on a source's STRUCT key without repartitioning it, as release 0.4.0 did. */
+/** Whether a plan joins on a source's STRUCT key without repartitioning it, as stored plans of 0.4.0 do. */
 export function joinsStructKeyInPlace(root: Step): boolean {
   const sides = stepsOf(root).flatMap((step) => (step.kind === "join" ? step.right : []));
   return sides.some((side) => side.key.columns[0]?.type.kind === "STRUCT" && side.key.columns[0].name !== "KEY_0");

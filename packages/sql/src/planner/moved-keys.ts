@@ -11,7 +11,7 @@ const SUFFIX = "-by-key";
 export const gathersKeys = (step: Step): boolean =>
   (step.kind === "source" || step.kind === "rekey") && step.gathers === true;
 
-/** A rebuild of release 0.6.0 has added it. It keeps the record with the latest timestamp, even within a partition. */
+/** Only a stored rebuild of 0.6.0 has it. It keeps the record with the latest timestamp, even within a partition. */
 export const gathersByTime = (step: Step): boolean => step.id.endsWith(SUFFIX) && !gathersKeys(step);
 
 /** The source whose partitions the records of a stream are still in; null if a step has placed them. */

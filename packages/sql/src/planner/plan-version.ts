@@ -12,7 +12,7 @@ function needsVersion2(step: Step): boolean {
   return step.kind === "join" && step.right.key.columns.length > 1;
 }
 
-/** The lowest version that can express the plan, so that older servers run what they can and misread nothing. */
+/** The lowest version that can express the steps. It remains only in a plan that has the rules of a stored one. */
 export function versionOf(root: Step): PersistentPlan["version"] {
   return stepsOf(root).some(needsVersion2) ? 2 : 1;
 }

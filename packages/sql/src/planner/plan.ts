@@ -138,9 +138,9 @@ export interface PersistentPlan extends Semantics {
   readonly hasTimesHeader?: true;
   /** Joins that repartition nothing also match table rows that were written after the stream's records (XT21). */
   readonly readsTablesFirst?: true;
-  /** A record that is older than all rows of its key joins the latest (XT21). Release 0.4.0 joins the first. */
+  /** A record that is older than all rows of its key joins the latest (XT21). A stored plan may lack it. */
   readonly fallsBackToLatestRows?: true;
-  /** XT22. An older server ignores it, and reports the records that become late. */
+  /** Ignored tombstones advance no time (XT22). A stored plan may lack it. */
   readonly ignoresTombstoneTimes?: true;
 }
 

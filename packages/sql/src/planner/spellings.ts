@@ -1,6 +1,6 @@
 /**
- * The functions and operators of PostgreSQL and DuckDB, as expressions that every release can run (XL8). The first
- * signature that matches is used. A translation tests for NULL itself, because older plans compare NULL as FALSE.
+ * The functions and operators of PostgreSQL and DuckDB, as expressions of existing functions (XL8). The first
+ * signature that matches is used. A translation tests for NULL itself, because stored plans may compare NULL as FALSE.
  */
 import { SqlError } from "../language/errors.ts";
 import { formatName, formatString } from "../language/names.ts";

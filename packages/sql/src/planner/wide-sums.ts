@@ -19,7 +19,7 @@ function widerType(type: SqlType): SqlType | null {
   return decimalType(Math.min(type.precision + EXTRA_DIGITS, DECIMAL_PRECISION_MAX), type.scale);
 }
 
-/** `node` is resolved. The plan gets an ordinary CAST, so servers of every release compute the same. */
+/** `node` is resolved. The plan gets an ordinary CAST, so it needs no new version. */
 export function withWideSum(node: Expression, catalog: Catalog): Expression {
   if (node.kind !== "call" || !/^SUM(?:_LIST)?$/i.test(node.name) || node.args.length !== 1) return node;
   const operand = node.args[0]!;

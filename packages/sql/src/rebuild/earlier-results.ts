@@ -54,7 +54,7 @@ export async function replacingEarlierResults(draft: Draft, context: StatementCo
     );
   try {
     if (query.latestTopics.length > 0) throw new SqlError("auto.offset.reset is latest");
-    // An earlier release would ignore the command, and then not suspend the query.
+    // The previous release would ignore the command, and then not suspend the query.
     const obstacle = await upgradeObstacle(context.host.engine, "plan 5");
     if (obstacle !== null) throw new SqlError(obstacle);
     checkRebuild({ ...widenedTo(earlier.sink, sink), name: sink.name }, sink, START);

@@ -5,7 +5,7 @@ import { formatName } from "../language/names.ts";
 import { hasVariables } from "../language/variables.ts";
 import type { Notice } from "../queries/query-result.ts";
 
-/** Release 0.6.0 has stored these with its queries. Their fixes no longer apply. */
+/** Stored queries of release 0.6.0 have these, whose fixes do not apply. */
 const RETIRED_REASONS = new Set([
   "nonstandard",
   "swapped_arguments",

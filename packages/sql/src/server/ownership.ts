@@ -19,7 +19,7 @@ export function queriesOf(user: string, { state, session }: StatementContext): S
   );
 }
 
-/** Replaces each query with itself, which keeps its offsets and state, and which earlier releases can apply too. */
+/** Replaces each query with itself, which keeps its offsets and state. */
 export async function transferQueries(
   queries: readonly StoredQuery[],
   to: string,

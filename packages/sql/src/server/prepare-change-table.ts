@@ -62,7 +62,7 @@ function columnsInUse(table: string, { state }: StatementContext): Set<string> {
 
 /**
  * A replacement appends the new columns. It also widens columns, and omits those that the source has dropped, unless
- * they are `inUse`. That is null for a plan of release 0.6.0, which does neither.
+ * they are `inUse`. That is null for a stored plan of release 0.6.0, which does neither.
  */
 function inferredColumns(
   sampled: readonly Column[],

@@ -5,7 +5,7 @@ import { deduplicates } from "../planner/deduplication.ts";
 import { type Properties, usesTransactions } from "./properties.ts";
 
 const AHEAD = "max.timestamp.ahead.ms";
-/** For the queries of releases that stored no defaults. */
+/** For a stored query that has no defaults. */
 const EARLIER_DEFAULTS: PropertyList = [[AHEAD, "3600000"]];
 
 /** A cache would combine a key's first record with its copies, and emit neither (XP35). */

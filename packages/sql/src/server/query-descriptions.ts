@@ -119,7 +119,7 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
 /** A running query reports `earlier_release` only if its table over change events differs from its source (XD12). */
 const affectsResults = (notice: Notice) => isLoss(notice) || isDoubt(notice) || notice.reason === "earlier_release";
 
-/** Warnings about existing results, whose readers have not seen the statement's response. 0.6.0 stored the first. */
+/** Warnings about existing results, whose readers miss the statement's response. Only stored advice has the first. */
 const outlastsStatement = ({ reason }: Notice) => ["replaced_state", "error"].includes(reason);
 
 /** What has happened in the queries that write these topics, directly or through others (XC25). */

@@ -38,7 +38,7 @@ export async function retainingOldResults(draft: Draft, context: StatementContex
   }
   if (newTopic !== undefined) {
     const retained = { ...newTopic, configs: { ...newTopic.configs, [BY_ARRIVAL]: "true" } };
-    // Apache Kafka and earlier releases reject the setting. The creation itself reports any other error.
+    // Apache Kafka rejects the setting. The creation itself reports any other error.
     const isSupported = await context.admin.createTopic(retained, { validateOnly: true }).then(
       () => true,
       (error: unknown) => !(error instanceof KafkaError && error.failure.error === "INVALID_CONFIG"),

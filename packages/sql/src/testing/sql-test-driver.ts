@@ -50,7 +50,7 @@ interface DriverOptions {
   readonly registry?: RegistryAccess;
   /** It is passed only to the planner, and decides which sides of a join are repartitioned. */
   readonly partitions?: ReadonlyMap<string, number>;
-  /** Plans persistent queries as an earlier release did. */
+  /** Gives persistent queries the semantics of a stored plan. */
   readonly semantics?: Semantics;
 }
 

@@ -12,7 +12,7 @@ import { rowFunctionOf } from "./row-functions.ts";
 
 /**
  * Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state.
- * Only a call without `isStrict` is marked as failed. Release 0.6.0 has also put negative numbers into that list.
+ * Only a call without `isStrict` is marked as failed. A list that 0.6.0 stored may have negative numbers.
  */
 export type GroupState = Value[];
 

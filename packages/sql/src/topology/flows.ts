@@ -39,13 +39,13 @@ export interface BuildContext extends BuildOptions {
   readonly isSingleTask: boolean;
   /** See `Semantics`. */
   readonly isStrict: boolean;
-  /** Whether a record that is older than all rows of its key joins the first. Older plans lack this (XT21). */
+  /** Whether a record that is older than all rows of its key joins the first. A stored plan may lack this (XT21). */
   readonly readsTablesFirst: boolean;
   /** Whether it joins the latest instead. */
   readonly fallsBackToLatestRows: boolean;
   /** Whether an ignored tombstone advances no time in a stream with a TIMESTAMP column (XT22). */
   readonly ignoresTombstoneTimes: boolean;
-  /** A table's bad record leaves its key's earlier row, as in older plans (XT50). */
+  /** A table's bad record leaves its key's earlier row, for stored plans before version 5 (XT50). */
   readonly skipsUnfitRows?: boolean;
   /** The rows of streams may be null (XT17). */
   readonly forwardsTombstones?: boolean;

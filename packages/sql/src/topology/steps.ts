@@ -32,7 +32,7 @@ interface Demand {
   readonly isStored: boolean;
   /** Their results depend on all rows of a table, not only on those that change (XT10). */
   readonly readsAll: boolean;
-  /** They repartition a source table, as a rebuild of release 0.6.0 did if its topic had grown. */
+  /** They repartition a source table, in a stored rebuild of release 0.6.0 whose topic had grown. */
   readonly hasMovedKeys?: boolean;
   /** The names of the row's columns, if it is the query's result. */
   readonly names: readonly string[];

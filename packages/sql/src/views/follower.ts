@@ -195,7 +195,7 @@ export class Follower {
     }
     const { state } = this.#store;
     const mayMissTombstones = Date.now() - this.#completeAtMs > this.#tombstoneRetentionMs;
-    // Release 0.4.0 has written to the file, perhaps in a rollback, and did not record which windows it expired.
+    // A file that release 0.4.0 wrote last lacks windows that its topic still has (XV17).
     const mayMissWindows = state.expiredBeforeMs !== (state.knownExpiredBeforeMs ?? null);
     if (state !== initial && (state.identity !== identity || mayMissWindows || mayMissTombstones)) {
       this.discard();

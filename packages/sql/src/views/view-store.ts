@@ -83,7 +83,7 @@ export interface ViewState {
   readonly expiredBeforeMs: number | null;
   /** The time of the newest window that the retention has removed; null if none. Files of 0.4.0 lack it. */
   readonly omittedUntilMs?: number | null;
-  /** A copy of `expiredBeforeMs`, which 0.4.0 does not update. */
+  /** A copy of `expiredBeforeMs`. It is absent or differs in a file that 0.4.0 wrote last. */
   readonly knownExpiredBeforeMs?: number | null;
   /** Wall clock: every record that is missing from the view was written after this time. */
   readonly completeAtMs: number;

@@ -1,7 +1,4 @@
-/**
- * Counts in a task's commit metadata, which are committed and rolled back with its input offsets (ST9). Release 0.4.0
- * does not add to them, but commits them again unchanged.
- */
+/** Counts in a task's commit metadata, which are committed and rolled back with its input offsets (ST9). */
 import { LruMap } from "@vitrine/core";
 
 export type Totals = readonly (readonly [name: string, count: number])[];

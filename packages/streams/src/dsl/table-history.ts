@@ -38,7 +38,7 @@ export class TableHistory implements TaskStore<PlainRows> {
     this.#host = host;
     this.#byKey = host.table("replaced-by-key");
     this.#byTime = host.table("replaced-by-time");
-    // Earlier releases restore replaced rows as rows of the table.
+    // A state file of an earlier release may have replaced rows among the table's own.
     host.table().deleteRange(REPLACED_ROW_PREFIX, prefixEnd(REPLACED_ROW_PREFIX)!);
     const [newest] = this.#byTime.scan("", null, 1, true);
     this.#newestMs = newest === undefined ? -1 : int64At(newest[0], 0);

@@ -119,7 +119,7 @@ export class TableShapes {
     return table;
   }
 
-  /** Earlier releases stored a text key whole. In another form, changes would not find their rows (IO44a). */
+  /** An existing table may store a text key whole. In another form, changes would not find their rows (IO44a). */
   async #hasJsonKeys(table: Table, columnOf: TargetTable["column"]): Promise<boolean> {
     const { keyMode, keyFields } = this.#options;
     if ((keyMode ?? "record_key") !== "record_key" || keyFields.length !== 1) return false;

@@ -33,7 +33,7 @@ export class SubjectLayout {
     let highest = 0;
     for (const version of this.#versions)
       for (const { name, number } of version.message(message)?.fields ?? []) {
-        // Earlier releases gave one number to several fields; the latest of them keeps it.
+        // Stored versions may give one number to several fields; the latest of them keeps it.
         if (!byName.has(name) && !used.has(number)) byName.set(name, number);
         used.add(number);
         highest = Math.max(highest, number);

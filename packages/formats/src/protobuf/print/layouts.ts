@@ -74,7 +74,7 @@ export function withMapEntries(original: FileDescriptorProto, position: "first" 
   return file;
 }
 
-/** What earlier releases stored of a file: they moved oneofs, maps and extensions, and dropped a few details. */
+/** A file as earlier releases stored it: with oneofs, maps and extensions moved, and without a few details. */
 export function formerLayout(original: FileDescriptorProto): FileDescriptorProto {
   const file = withMapEntries(original, "first");
   file.weakDependency = [];

@@ -6,7 +6,7 @@ import { startService, until } from "../../test/service-harness.ts";
 
 const DAY_MS = 86_400_000;
 
-test("windows that 0.4.0 expired during a rollback return (XV17)", async () => {
+test("windows that are expired in a file of 0.4.0 return (XV17)", async () => {
   const cluster = await startBroker({ "offsets.topic.num.partitions": "1" });
   onTestFinished(() => cluster.stop());
   const { client, service, stateDir } = startService(cluster.engine, "rollback");
