@@ -1183,9 +1183,6 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -1298,9 +1295,6 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/monitoring':
-        specifier: workspace:*
-        version: link:../monitoring
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -46,7 +46,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/kafka-connections": "core protocol protocol/copy-into protocol/types",
   "packages/live-client": "api core core/running-time",
   "packages/metadata": "core protocol/types security",
-  "packages/monitoring": "api core kafka-client kafka-client/engine monitoring/live-state operations queues",
+  "packages/monitoring": `api api/connect-statuses core kafka-client kafka-client/engine monitoring/live-state
+    operations queues`,
   "packages/monitoring/src/live-state": `api core core/running-time kafka-client kafka-client/engine
     kafka-client/group-member operations protocol/types`,
   "packages/operations": "api core kafka-client kafka-client/engine kafka-client/group-member protocol/types",
@@ -55,7 +56,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     protocol/types`,
   "packages/operations/src/move": "core kafka-client kafka-client/engine kafka-client/network-engine",
   "packages/protocol": "core",
-  "packages/queues": "api core kafka-client kafka-client/engine operations protocol protocol/types",
+  "packages/queues": "api core kafka-client kafka-client/engine protocol protocol/types",
   "packages/raft": "core protocol/batch protocol/types storage/log",
   "packages/replication": "core protocol/batch protocol/types storage/log",
   "packages/schema-registry": `core formats/budget formats/cells formats/codecs formats/frame formats/json
@@ -65,10 +66,10 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/security/src/certificates": "core",
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
-  "packages/sql": `api core formats/codecs formats/decimal formats/decimal-bytes formats/json formats/lines
-    formats/logical-time formats/registry-client
+  "packages/sql": `api api/connect-statuses core formats/codecs formats/decimal formats/decimal-bytes formats/json
+    formats/lines formats/logical-time formats/registry-client
     formats/subject-names formats/time-zone http-server http-server/http2 kafka-client kafka-client/engine
-    monitoring/connect-statuses protocol protocol/types security streams streams/calendar streams/embedding
+    protocol protocol/types security streams streams/calendar streams/embedding
     streams/shared-engine streams/shared-serdes`,
   "packages/storage/src/log": "core",
   // The cleaner thread reads records.

@@ -1,10 +1,9 @@
 /** The scenario on a virtual clock: the real brokers, queue backend and worker, without sockets and disks. */
 import { setImmediate } from "node:timers/promises";
-import type { CreateQueueBody } from "@vitrine/api";
+import { type CreateQueueBody, expectedProblem } from "@vitrine/api";
 import { ANONYMOUS, randomUuid } from "@vitrine/core";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { ProblemError } from "@vitrine/live-client";
-import { expectedProblem } from "@vitrine/operations";
 import { afterEach, expect, test, vi } from "vitest";
 import { type Engine, sharedCluster } from "../../../packages/kafka-client/src/engine/index.ts";
 import { embeddedEngine } from "../../../packages/broker/src/embedded-engine/embedded.ts";

@@ -45,5 +45,6 @@ export { FILTER_CHARS_MAX, parseRecordFilter, type RecordFilter } from "./record
 export { requiredKey } from "./record-filter/required-key.ts";
 export type * from "./pipeline-state.ts";
 export { isRecentTombstone } from "./split-keys.ts";
-export { ProblemError } from "./problem-error.ts";
+export { problemOf } from "./failure-problems.ts";
+export * from "./problem-error.ts";
 export { acknowledgementProblem } from "./acknowledgement-problem.ts";

@@ -19,6 +19,7 @@ export * from "./error-counts.ts";
 export * from "./clock-steps.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
+export * from "./failure.ts";
 export * from "./fault-rule.ts";
 export * from "./group-partition.ts";
 export * from "./hidden-resources.ts";

@@ -1,9 +1,8 @@
 /** Records, outcomes and a clock for the tests of the write path's parts. */
-import type { Problem } from "@vitrine/api";
+import { expectedProblem, type Problem } from "@vitrine/api";
 import { ANONYMOUS, type ErrorName } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import { type Failure, failureOf, type NewRecord, type ProduceOutcome } from "@vitrine/kafka-client";
-import { expectedProblem } from "@vitrine/operations";
 import { UNRESTRICTED } from "@vitrine/security";
 import { onTestFinished, vi } from "vitest";
 

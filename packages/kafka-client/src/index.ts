@@ -34,15 +34,17 @@ export type { Reassignment } from "./admin/replicas.ts";
 export type { TopicSpec } from "./admin/topics.ts";
 export type { ListedTransaction, ProducerState, TransactionDescription } from "./admin/transactions.ts";
 export type { OffsetToCommit } from "./groups/commit-offsets.ts";
+export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { type Committed, byTopic } from "./groups/fetch-offsets.ts";
 export { GroupLock } from "./groups/group-lock.ts";
 export { EARLIEST, LATEST } from "./read/list-offsets.ts";
 
 // Errors and retries
 export { Backoff, type RetryOptions, sleep } from "./backoff.ts";
-export { type Failure, type FailureReason, KafkaError, fail, failureOf, WITHDRAWN } from "./failure.ts";
+export { type Failure, KafkaError, fail, failureOf, WITHDRAWN } from "./failure.ts";
 export { coordinatorCall, groupFailure } from "./requests/coordinator-call.ts";
 export { isRetriable, pollUntil, retry } from "./retry.ts";
+export { waitAtMost } from "./wait-at-most.ts";
 
 // Topics in the cached metadata
 export { untilMetadata } from "./metadata/metadata-wait.ts";
@@ -69,4 +71,5 @@ export type { LogRecord, RecordHeader } from "./read/log-record.ts";
 export { pauseOutlastsTombstones } from "./read/missed-tombstones.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";
 export { type TailStart, earlierPositions, logEndOffsets, startPositions } from "./read/start-position.ts";
+export { TopicReplay } from "./read/topic-replay.ts";
 export { listConfirmedEnds, mayEndBeStale } from "./read/confirm-ends.ts";

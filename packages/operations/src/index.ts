@@ -7,7 +7,6 @@ export { clearCluster } from "./cluster/clear-cluster.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
 export { restoreProcesses } from "./cluster/restore-processes.ts";
 export { FaultRules } from "./faults/fault-rules.ts";
-export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { RecordTexts } from "./search/record-texts.ts";
 export { endsOf, groupLag, secondsSince, type LiveLagFacts, type StartOffsetOf } from "./groups/group-lag.ts";
@@ -22,15 +21,6 @@ export {
 } from "./groups/reset-offsets.ts";
 export { GroupTimes } from "./groups/group-times.ts";
 export { skipRecord } from "./groups/skip-record.ts";
-export { problemOf } from "./problems/failure-problems.ts";
-export {
-  expectedProblem,
-  ProblemError,
-  throwProblem,
-  rejectAs,
-  rejectRequest,
-  withSideEffects,
-} from "./problems/problem-error.ts";
 export { BrokerDrains } from "./reassignments/broker-drains.ts";
 export { moveLeader } from "./reassignments/move-leader.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
@@ -57,7 +47,6 @@ export { abortTransaction } from "./transactions/abort-transaction.ts";
 export { abortHanging, partitionProducers } from "./transactions/hanging-transactions.ts";
 export { withPositions } from "./transactions/partition-producers.ts";
 export { describeTransactions, isOpen, transactionOf } from "./transactions/transaction-reads.ts";
-export { waitAtMost } from "./wait-at-most.ts";
 export { AcknowledgedEnds } from "./waits/acknowledged-ends.ts";
 export { whyNoMember } from "./waits/group-topics.ts";
 export { GroupWait } from "./waits/group-wait.ts";

@@ -1,7 +1,7 @@
 /** Chooses the backend by what the cluster supports (QK1). */
+import { throwProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { type Admin, anyBroker, brokerCall } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import { ApiKey, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
 import { VERSION } from "@vitrine/core";
 import { nativeStore, type QueueStore } from "./admin/store.ts";

@@ -1,7 +1,6 @@
 /** The problem documents of queues. Clients branch on their `type`. */
-import { type AcknowledgementResult, httpProblem, type Problem } from "@vitrine/api";
+import { type AcknowledgementResult, httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import { counted } from "@vitrine/core";
-import { throwProblem } from "@vitrine/operations";
 import type { SettleResult } from "@vitrine/protocol/types";
 
 export function unknownQueue(queue: string, detail = `queue ${queue} does not exist`): Problem {

@@ -1,19 +1,20 @@
 /** The queue operations of one principal. Methods that take an `Admin` send through it, so the audit log names it. */
-import type {
-  Acknowledgement,
-  AcknowledgementResult,
-  ChangeQueueBody,
-  CreateQueueBody,
-  OpenJob,
-  PurgeReply,
-  QueueDetail,
-  QueuePartition,
-  QueueSummary,
-  QueueWorker,
+import {
+  type Acknowledgement,
+  type AcknowledgementResult,
+  type ChangeQueueBody,
+  type CreateQueueBody,
+  expectedProblem,
+  type OpenJob,
+  type PurgeReply,
+  type QueueDetail,
+  type QueuePartition,
+  type QueueSummary,
+  type QueueWorker,
+  throwProblem,
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
-import { expectedProblem, throwProblem } from "@vitrine/operations";
 import { changeQueue, checkTopic, openQueue, putQueue, requireQueue } from "./admin/create.ts";
 import { describeQueue, listQueues, summarizeQueues, totalOf } from "./admin/describe.ts";
 import { deleteQueue, purgeQueue } from "./admin/remove.ts";

@@ -1,7 +1,8 @@
 /** `kafka-consumer-groups --reset-offsets` and `--delete-offsets`. */
+import { ProblemError } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { type Admin, fail, findTopic, noPartition } from "@vitrine/kafka-client";
-import { ProblemError, resetOffsets, type ResetTarget } from "@vitrine/operations";
+import { resetOffsets, type ResetTarget } from "@vitrine/operations";
 import { CommandError } from "@vitrine/app-server/command-error";
 import { parseIsoTime } from "@vitrine/app-server/iso-time";
 import { type Arguments, parseInteger } from "./arguments.ts";

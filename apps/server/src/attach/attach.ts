@@ -7,8 +7,7 @@ import {
   type KafkaEngineOptions,
   openKafkaEngine,
 } from "@vitrine/kafka-client/network-engine";
-import { untilMetadata } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
+import { untilMetadata, waitAtMost } from "@vitrine/kafka-client";
 import { parseAttachOptions, type AttachOptions, type RawAttachOptions } from "./attach-options.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
 import { type AttachedSpec, readSignIn } from "./attached-specs.ts";

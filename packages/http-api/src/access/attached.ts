@@ -1,5 +1,5 @@
+import { rejectAs, rejectRequest } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectAs, rejectRequest } from "@vitrine/operations";
 
 /** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */
 export function rejectIfAttached(

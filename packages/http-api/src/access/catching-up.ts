@@ -2,10 +2,9 @@
  * A process that has not caught up with the cluster metadata waits or returns a retriable error: it never reports that
  * something does not exist.
  */
-import { kafkaProblem, type ViewSpec } from "@vitrine/api";
+import { kafkaProblem, throwProblem, type ViewSpec } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { untilMetadata } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from "fastify";
 import { sendProblem } from "../errors/error-reply.ts";
 

@@ -1,6 +1,5 @@
 /** While the cluster starts or is reset, requests wait for its declared state, so that they cannot preempt it. */
-import { INIT_HEADER, kafkaProblem, type Problem } from "@vitrine/api";
-import { throwProblem } from "@vitrine/operations";
+import { INIT_HEADER, kafkaProblem, type Problem, throwProblem } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from "fastify";
 import { sendProblem } from "../errors/error-reply.ts";
 

@@ -1,10 +1,9 @@
 /** The checks for a page token that is limited to record keys, or that has a subject (HA18 to HA22, HA24, HA25). */
 import { hash } from "node:crypto";
-import { httpProblem, type Problem, SENDER_HEADER } from "@vitrine/api";
+import { httpProblem, type Problem, SENDER_HEADER, throwProblem } from "@vitrine/api";
 import { schemaIdHeader } from "@vitrine/core";
 import type { Identity, KeyLimit, RecordLimit } from "@vitrine/http-server";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 
 const SHOWN_KEY_BYTES_MAX = 100;
 

@@ -1,8 +1,7 @@
 /** The permissions that routes declare, and the checks for resources that a request names outside its path. */
-import type { Problem } from "@vitrine/api";
+import { type Problem, throwProblem } from "@vitrine/api";
 import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitrine/core";
 import { denialOf, type Identity, type RequiredOperation, type RoutePermission } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 
 /** On the topic that the path names. Like a Kafka client, every route also needs the topic's metadata. */
 export function onTopic(operation: AclOperation): RequiredOperation[] {

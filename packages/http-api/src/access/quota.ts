@@ -2,11 +2,10 @@
  * Client quotas over HTTP, where all callers count as one client. A delay of up to one second is spent in the request;
  * a longer one is reported as 429. The headers and problem type follow draft-ietf-httpapi-ratelimit-headers.
  */
-import { kafkaProblem } from "@vitrine/api";
+import { kafkaProblem, throwProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyReply } from "fastify";
 import { QUOTA_WAIT_MS_MAX } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 
 const PROBLEM_TYPE = "https://iana.org/assignments/http-problem-types#quota-exceeded";
 

@@ -1,7 +1,6 @@
 /** Ends HTTP requests and responses that are still open when their caller loses access. */
-import type { Problem } from "@vitrine/api";
+import { type Problem, ProblemError } from "@vitrine/api";
 import { firstDenial, UNSECURED } from "@vitrine/http-server";
-import { ProblemError } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { rejectBody } from "../body/read-body.ts";
 import { watchAccess } from "./access-watch.ts";

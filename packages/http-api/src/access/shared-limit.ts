@@ -2,9 +2,8 @@
  * A process-wide limit on something that callers keep open. An authenticated caller gets only a share of it, so that
  * one user cannot lock out the others, and one visitor of a page cannot lock out the other visitors.
  */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
-import { throwProblem } from "@vitrine/operations";
 import { CallerShares } from "@vitrine/security";
 
 interface LimitText {

@@ -1,4 +1,4 @@
-import { throwProblem } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/api";
 import type { FastifyRequest } from "fastify";
 import type { HttpContext } from "../options.ts";
 

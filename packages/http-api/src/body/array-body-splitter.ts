@@ -1,6 +1,6 @@
 /** Splits a JSON array into its elements' bytes. The whole body is validated first, so invalid JSON writes nothing. */
+import { rejectRequest } from "@vitrine/api";
 import type { FileLine } from "@vitrine/formats/files";
-import { rejectRequest } from "@vitrine/operations";
 import type { BodySplitter } from "./body-splitter.ts";
 import { jsonValue } from "./envelope.ts";
 import { walkArray } from "./json-scanner.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ProblemError } from "@vitrine/operations";
+import { ProblemError } from "@vitrine/api";
 import { jsonValue, parseRecordLine, parseRecordsBody } from "./envelope.ts";
 
 const NOW = 1_763_631_000_000;

@@ -2,11 +2,10 @@
  * Parses the record envelopes of a `/records` body, extracting values as raw bytes. Unknown fields are rejected with a
  * hint.
  */
-import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
+import { ENVELOPE_MEMBERS, httpProblem, ProblemError } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import { ProblemError } from "@vitrine/operations";
 import { parseDateMs } from "../http/parse-date.ts";
 import {
   JsonSyntaxError,

@@ -5,8 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
-import { httpProblem, type Problem } from "@vitrine/api";
-import { ProblemError, throwProblem } from "@vitrine/operations";
+import { httpProblem, type Problem, ProblemError, throwProblem } from "@vitrine/api";
 import { bodyMemory } from "@vitrine/http-server";
 import { ChunkReader } from "./chunk-reader.ts";
 

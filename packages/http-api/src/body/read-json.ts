@@ -3,12 +3,11 @@
  * schema, and never strips or coerces fields.
  */
 import type { IncomingMessage } from "node:http";
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, rejectRequest, throwProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import type { Static, TSchema } from "typebox";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { chargeRequest, jsonExpansion } from "@vitrine/http-server";
 import { nameChoices, type SchemaViolation, violationsOf } from "../errors/schema-violations.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";

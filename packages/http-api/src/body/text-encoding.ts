@@ -1,7 +1,6 @@
 /** The file reader's conversion of whole bodies to UTF-8, and its errors as problems. */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import * as files from "@vitrine/formats/files";
-import { throwProblem } from "@vitrine/operations";
 
 const STATUSES: Readonly<Record<files.FileErrorKind, readonly [status: number, title: string]>> = {
   "not-utf-8": [400, "Not UTF-8"],

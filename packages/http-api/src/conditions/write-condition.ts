@@ -1,8 +1,7 @@
 /** Reads the condition of a write, and rejects one that cannot be used (GW1 to GW3). */
-import { ABSENT_VERSION, parseVersion, type RecordVersion } from "@vitrine/api";
+import { ABSENT_VERSION, parseVersion, type RecordVersion, rejectRequest, throwProblem } from "@vitrine/api";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
 import { rejectIfAttached } from "../access/attached.ts";
 import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";

@@ -2,11 +2,10 @@
  * Sends every error as a problem document: rejected requests, Fastify's own errors, unknown paths (404) and unsupported
  * methods (405 with Allow).
  */
-import { httpProblem } from "@vitrine/api";
+import { expectedProblem, httpProblem, ProblemError } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { expectedProblem, ProblemError } from "@vitrine/operations";
 import { releaseCharge, countRejection } from "@vitrine/http-server";
 import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";

@@ -1,5 +1,5 @@
+import { ProblemError, problemOf } from "@vitrine/api";
 import { failureOf, KafkaError } from "@vitrine/kafka-client";
-import { ProblemError, problemOf } from "@vitrine/operations";
 import { expect, test } from "vitest";
 import { toProblem } from "./to-problem.ts";
 

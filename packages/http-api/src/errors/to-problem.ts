@@ -1,7 +1,6 @@
 /** Converts any thrown value to a problem document. */
 import { STATUS_CODES } from "node:http";
-import { httpProblem, type Problem } from "@vitrine/api";
-import { expectedProblem } from "@vitrine/operations";
+import { expectedProblem, httpProblem, type Problem } from "@vitrine/api";
 
 /** An unexpected error becomes a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {

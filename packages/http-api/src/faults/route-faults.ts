@@ -1,9 +1,8 @@
 /** The one place where fault rules act on HTTP requests: a hook on the routes that read and write records (FI13). */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { FaultRequestName } from "@vitrine/api";
+import { type FaultRequestName, throwProblem } from "@vitrine/api";
 import type { FaultPoint, FaultSubject, InjectedFault } from "@vitrine/core";
 import { countRejection, routeName } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { problemText } from "../errors/error-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";

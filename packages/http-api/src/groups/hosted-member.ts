@@ -1,9 +1,8 @@
 /** A group member that this process runs for a REST or WebSocket client. The rules are in SPEC.md. */
 import type { JoinGroupBody, SubGroupFrame } from "@vitrine/api";
 import type { ErrorName, TopicPartition } from "@vitrine/core";
-import { confirmTopicIds, Consumer, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
+import { confirmTopicIds, Consumer, type OffsetToCommit, type TopicPosition, waitAtMost } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { waitAtMost } from "@vitrine/operations";
 import { MemberPartitions } from "./state/member-partitions.ts";
 
 export type ReleaseReason = "rebalance" | "lost";

@@ -2,10 +2,9 @@
  * Forwards requests for a member that another process hosts. The member name identifies the broker, and a request is
  * forwarded at most once.
  */
-import { httpProblem, kafkaProblem } from "@vitrine/api";
+import { httpProblem, kafkaProblem, ProblemError } from "@vitrine/api";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { ProblemError } from "@vitrine/operations";
 import { NoResponseError, proxyRequest } from "../http/proxy.ts";
 
 /** The header that marks a forwarded request. */

@@ -6,7 +6,7 @@
  * after them, its next commit would skip them. So only a commit confirms records, and a poll repeats the rest (HM9).
  */
 import { setImmediate } from "node:timers/promises";
-import { httpProblem, type JoinGroupBody, type MemberRecordsReply, type MemberReply } from "@vitrine/api";
+import { httpProblem, type JoinGroupBody, type MemberRecordsReply, type MemberReply, throwProblem } from "@vitrine/api";
 import type { OffsetsByTopic, Problem } from "@vitrine/api";
 import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
@@ -23,7 +23,7 @@ import {
   sleep,
   type TopicPosition,
 } from "@vitrine/kafka-client";
-import { asOffsets, throwProblem } from "@vitrine/operations";
+import { asOffsets } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
 import type { ReadOptions } from "../read/read-options.ts";

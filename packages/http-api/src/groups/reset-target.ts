@@ -1,7 +1,7 @@
 /** Parses the target of an offset reset: a keyword, an offset, a time, a duration or a shift. */
-import type { ResetOffsetsBody } from "@vitrine/api";
+import { type ResetOffsetsBody, throwProblem } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { invalidField, throwProblem, type ResetTarget } from "@vitrine/operations";
+import { invalidField, type ResetTarget } from "@vitrine/operations";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 
 /** Fails with 422 unless exactly one of `to`, `shift` and `offsets` is set. */

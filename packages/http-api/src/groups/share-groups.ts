@@ -1,7 +1,7 @@
 /** Share groups under /groups: they are listed and described there, and everything else points to /queues. */
-import { type GroupDetail, httpProblem } from "@vitrine/api";
+import { expectedProblem, type GroupDetail, httpProblem, throwProblem } from "@vitrine/api";
 import { type Admin, fail, type GroupDescription, unknownGroup } from "@vitrine/kafka-client";
-import { expectedProblem, groupDetail, throwProblem } from "@vitrine/operations";
+import { groupDetail } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 
 /** How a coordinator rejects a request about a group of another type. */

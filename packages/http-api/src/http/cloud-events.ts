@@ -6,10 +6,9 @@
  * and 3.3.
  */
 import { isUtf8 } from "node:buffer";
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, rejectRequest, throwProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { RecordHeader } from "@vitrine/protocol";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { scanText, walkArray } from "../body/json-scanner.ts";
 import { withPosition } from "../body/envelope.ts";
 

@@ -4,8 +4,8 @@
  * simultaneous changes can still both succeed.
  */
 import { createHash } from "node:crypto";
+import { rejectRequest } from "@vitrine/api";
 import { matchesTag } from "@vitrine/http-server";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 

@@ -2,8 +2,8 @@
  * Content negotiation. A type named in the Accept header takes precedence, then `?accept=`, then wildcards; otherwise
  * the response is 406.
  */
+import { rejectRequest } from "@vitrine/api";
 import { acceptedType } from "@vitrine/http-server";
-import { rejectRequest } from "@vitrine/operations";
 
 /** One of `offered` (the first is the default). */
 export function negotiate<Type extends string>(

@@ -1,9 +1,8 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { FAULTS_HEADER } from "@vitrine/api";
+import { FAULTS_HEADER, ProblemError } from "@vitrine/api";
 import { actorHeaders, actorOf, discardRest, type Identity, pageTokenHeaders } from "@vitrine/http-server";
-import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
 

@@ -1,7 +1,7 @@
 import Type from "typebox";
 import { expect, test } from "vitest";
+import { ProblemError } from "@vitrine/api";
 import { closest, editDistance } from "@vitrine/core";
-import { ProblemError } from "@vitrine/operations";
 import { durationMs } from "./parse-date.ts";
 import { parameterParser } from "./query.ts";
 

@@ -3,10 +3,9 @@
  * the wrong type are rejected, never coerced. The TypeBox route schemas are the only definition, so OpenAPI matches the
  * validation.
  */
-import { httpProblem, kafkaProblem, strictObject } from "@vitrine/api";
+import { httpProblem, kafkaProblem, ProblemError, strictObject, throwProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, ownValue } from "@vitrine/core";
-import { ProblemError, throwProblem } from "@vitrine/operations";
 import Type, { type TOptional, type TProperties } from "typebox";
 import { NOT_UTF8 } from "./query-string.ts";
 

@@ -1,8 +1,7 @@
 /** Reads and writes the value of one key. The topic's schema applies in both directions. */
-import { formatVersion, type RecordVersion } from "@vitrine/api";
+import { formatVersion, ProblemError, type RecordVersion, rejectRequest, throwProblem } from "@vitrine/api";
 import { type LogRecord, type NewRecord, recordTimeMs } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { ProblemError, rejectRequest, throwProblem } from "@vitrine/operations";
 import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { readState } from "../latest/read-state.ts";

@@ -1,5 +1,5 @@
 /** The one rule for a key that a request names (RM2): it stands for the bytes that a write of it would store. */
-import { ProblemError } from "@vitrine/operations";
+import { ProblemError } from "@vitrine/api";
 import type { RequestContext } from "../options.ts";
 import { withSchemaOf } from "../schemas/write-with-schema.ts";
 import { NO_SCHEMAS } from "../schemas/topic-schemas.ts";

@@ -2,11 +2,12 @@
  * Reads the record of one key that a conditional write would be compared with (LV10 to LV12). An ordinary read stops at
  * the last stable offset, so one producer's open transaction hides everybody's later writes from it.
  */
+import { rejectRequest } from "@vitrine/api";
 import type { Position } from "@vitrine/core";
 import { Backoff, fail, fetchBatches, KeyStates, retry, unknownTopic } from "@vitrine/kafka-client";
 import { type LogRecord, startPositions, unreadable, visitBatch } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { detached, rejectRequest } from "@vitrine/operations";
+import { detached } from "@vitrine/operations";
 import { latestFirst } from "../conditions/condition-plan.ts";
 import { takeTurn } from "../http/take-turn.ts";
 import type { Positions } from "../reader/reader-state.ts";

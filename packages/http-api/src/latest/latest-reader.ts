@@ -1,7 +1,8 @@
 /** Brings one table up to the end of its topic, in rounds that concurrent callers share (LV2 to LV4). */
+import { rejectRequest } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, pauseOutlastsTombstones, RecordTail } from "@vitrine/kafka-client";
-import { heldBytesOf, rejectRequest } from "@vitrine/operations";
+import { heldBytesOf } from "@vitrine/operations";
 import { takeTurn } from "../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";

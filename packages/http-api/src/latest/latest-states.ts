@@ -1,8 +1,7 @@
 /** Chooses the source of a caller's state, and bounds the tables of a server (LV3, LV5, LV6). */
-import { isRecentTombstone } from "@vitrine/api";
+import { isRecentTombstone, rejectRequest } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectRequest } from "@vitrine/operations";
 import { lastOfEachKey } from "../shared-tail/key-history.ts";
 import { type LatestQuery, LatestReader, type LatestState, type ReaderHost, rejectLoading } from "./latest-reader.ts";
 import { entryOf } from "./latest-table.ts";

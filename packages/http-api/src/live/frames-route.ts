@@ -2,8 +2,7 @@
  * `POST /frames`: the WebSocket's protocol for networks that block it. The request has all of the client's frames, and
  * the response streams the server's. No state outlives the request, so a load balancer needs no sticky sessions.
  */
-import { FramesBody, WS_LIMITS } from "@vitrine/api";
-import { rejectRequest } from "@vitrine/operations";
+import { FramesBody, rejectRequest, WS_LIMITS } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { releaseCharge } from "@vitrine/http-server";

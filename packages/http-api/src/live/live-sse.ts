@@ -3,7 +3,7 @@
  * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
  * snapshot and `/cluster/events` a list.
  */
-import { describeEvent, parseView, type Problem, type ViewSpec } from "@vitrine/api";
+import { describeEvent, parseView, type Problem, ProblemError, throwProblem, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/kafka-client/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -13,7 +13,6 @@ import { SharedLimit } from "../access/shared-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { RingEntry } from "@vitrine/monitoring/live-state";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/monitoring/live-state";
-import { ProblemError, throwProblem } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { RETRY_MS } from "../errors/error-reply.ts";

@@ -1,7 +1,6 @@
 /** Parses a WebSocket's messages in order, each once there is memory for it (BM7). */
-import { CLOSE } from "@vitrine/api";
+import { CLOSE, ProblemError } from "@vitrine/api";
 import { bodyMemory, jsonExpansion } from "@vitrine/http-server";
-import { ProblemError } from "@vitrine/operations";
 import type { WebSocket } from "ws";
 import { parseMessage } from "../subscriptions/client-frames.ts";
 import type { Session } from "../subscriptions/session.ts";

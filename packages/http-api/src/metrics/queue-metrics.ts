@@ -1,8 +1,8 @@
 /** Job counts of queues for /metrics. Every count has a topic label, by which `visibleSeries` authorizes it. */
-import type { QueueDetail } from "@vitrine/api";
+import { expectedProblem, type QueueDetail } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
-import { expectedProblem, surveyGroups, type SurveyOptions } from "@vitrine/operations";
+import { surveyGroups, type SurveyOptions } from "@vitrine/operations";
 import { Queues, totalOf } from "@vitrine/queues";
 import type { HttpContext } from "../options.ts";
 import { surveyMetrics } from "./survey-metrics.ts";

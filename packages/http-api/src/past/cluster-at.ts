@@ -1,9 +1,8 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, rejectAs, rejectRequest, throwProblem } from "@vitrine/api";
 import type { ClusterHistory, HistoryPoint, Engine, PastCluster, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
-import { throwProblem, rejectAs, rejectRequest } from "@vitrine/operations";
 import { rejectIfAttached } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";

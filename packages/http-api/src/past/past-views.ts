@@ -2,10 +2,9 @@
  * Live views of a past point in time, built from the metadata of that time. Values that are not in the metadata log are
  * null, never current values.
  */
-import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
+import { httpProblem, type Row, throwProblem, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
 import type { LiveSource } from "@vitrine/monitoring/live-state";
-import { throwProblem } from "@vitrine/operations";
 
 /** The console requests several views of the same point in time in succession. */
 const CACHED_MAX = 4;

@@ -1,8 +1,8 @@
 /** The partitions that a plan chooses after a scan. `test/tombstone-lookup.test.ts` covers its waits and limits. */
 import { crc32 } from "node:zlib";
+import type { ProblemError } from "@vitrine/api";
 import type { Identity } from "@vitrine/http-server";
 import { KeyStates, type KafkaError, sleep } from "@vitrine/kafka-client";
-import type { ProblemError } from "@vitrine/operations";
 import { ApiKey, buildBatch, partitionOfKey } from "@vitrine/protocol";
 import { expect, test, vi } from "vitest";
 import { noRecords } from "../../test/memory-engine.ts";

@@ -1,9 +1,8 @@
 /** Looks up the keys of a body, and plans where its records go (TB1, TB5, TB7). Every way to produce uses it. */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import type { Identity } from "@vitrine/http-server";
 import { fail, type KeyStates, UNAVAILABLE_MS, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { throwProblem } from "@vitrine/operations";
 import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
 import { LOOKUP_FAILED, mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";

@@ -1,7 +1,7 @@
 /** Scans a topic of Apache Kafka for the partitions that have given keys, within a time limit (TB2, TB6, TB8). */
-import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions } from "@vitrine/kafka-client";
+import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions, waitAtMost } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { type OffsetRange, TopicSearch, UNFILTERED, waitAtMost } from "@vitrine/operations";
+import { type OffsetRange, TopicSearch, UNFILTERED } from "@vitrine/operations";
 
 const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;

@@ -1,8 +1,7 @@
 /** Serves the problem list, and dismisses the problems that report a past loss. */
-import { ProblemList } from "@vitrine/api";
+import { ProblemList, rejectRequest } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { asAdvice, isDismissible, type ProblemMonitor } from "@vitrine/monitoring";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { authorize } from "../access/permissions.ts";

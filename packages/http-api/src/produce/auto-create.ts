@@ -2,12 +2,11 @@
  * Creates topics on first write if auto.create.topics.enable is set. The controller creates the topic and supplies the
  * error message if it cannot.
  */
-import { kafkaProblem } from "@vitrine/api";
+import { kafkaProblem, problemOf, rejectAs, throwProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { type ClientHold, requireWritable } from "../access/client-hold.ts";
 
 const CREATE_TIMEOUT_MS = 2_000;

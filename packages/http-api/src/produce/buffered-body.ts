@@ -2,14 +2,13 @@
  * Produces a buffered body as one batch per partition. Each partition's records are written atomically, and the
  * response identifies the invalid records. If some partitions fail, the request fails, with a receipt for each record.
  */
-import { ABSENT_VERSION, formatVersion, type Problem, type ProducedRange } from "@vitrine/api";
+import { ABSENT_VERSION, formatVersion, type Problem, ProblemError, problemOf, type ProducedRange } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
 import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
-import { ProblemError, problemOf } from "@vitrine/operations";
 import { releaseCharge } from "@vitrine/http-server";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import { rejectParameter } from "../http/query.ts";

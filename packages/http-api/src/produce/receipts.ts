@@ -1,7 +1,6 @@
 /** The outcome of each record of a streamed body, reported in body order. */
-import type { Problem } from "@vitrine/api";
+import { type Problem, problemOf } from "@vitrine/api";
 import type { ProduceOutcome } from "@vitrine/kafka-client";
-import { problemOf } from "@vitrine/operations";
 
 /** Receives each record's outcome. `n` is the record's index in the body. */
 export interface ReceiptSink {

@@ -3,7 +3,7 @@
  */
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FastifyRequest } from "fastify";
-import { httpProblem } from "@vitrine/api";
+import { expectedProblem, httpProblem, problemOf } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { withReleases } from "@vitrine/formats/files";
 import { bodyMemory } from "@vitrine/http-server";
@@ -20,7 +20,6 @@ import {
   sleep,
   recordTimeMs,
 } from "@vitrine/kafka-client";
-import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";

@@ -6,12 +6,12 @@
  * the rules for the status.
  */
 import type { IncomingMessage } from "node:http";
+import { ProblemError } from "@vitrine/api";
 import { countRejection, discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { RequestContext } from "../options.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import type { Producer } from "@vitrine/kafka-client";
-import { ProblemError } from "@vitrine/operations";
 import { HeldReceipts } from "./held-receipts.ts";
 import { ReceiptLines } from "./receipt-lines.ts";
 import { StreamRun, type StreamWrite } from "./stream-run.ts";

@@ -1,4 +1,5 @@
 /** Query parameters of the produce routes, and partition selection. */
+import { rejectAs } from "@vitrine/api";
 import { CSV_HEADER_LINE_MAX, CSV_SEPARATORS } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
@@ -9,7 +10,6 @@ import type { Condition } from "../conditions/write-condition.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { Acks, NewRecord, Producer } from "@vitrine/kafka-client";
-import { rejectAs } from "@vitrine/operations";
 
 export const WriteQuery = querySchema({
   acks: Type.String({

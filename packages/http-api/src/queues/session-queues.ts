@@ -3,11 +3,12 @@ import {
   type AcknowledgeFrame,
   httpProblem,
   type Problem,
+  ProblemError,
   type ReceiveFrame,
   type SubId,
+  throwProblem,
   WS_LIMITS,
 } from "@vitrine/api";
-import { ProblemError, throwProblem } from "@vitrine/operations";
 import { requireCaughtUp } from "../access/catching-up.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";

@@ -2,7 +2,7 @@
  * The source of a bounded read that fetches for itself. Unlike a tail, it gives up on unavailable partitions, and
  * rejects a position outside the log unless the caller lets it move (RD13).
  */
-import { offsetOutOfRange } from "@vitrine/api";
+import { offsetOutOfRange, rejectAs, throwProblem } from "@vitrine/api";
 import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
@@ -15,7 +15,6 @@ import {
   unreadable,
 } from "@vitrine/kafka-client";
 import type { ConsumerBatch, Failure, TailEvent } from "@vitrine/kafka-client";
-import { rejectAs, throwProblem } from "@vitrine/operations";
 import type { Positions, RecordsEvent, Source } from "../reader/reader-state.ts";
 import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
 import type { LogOffsets } from "../shared-tail/state/partition-buffer.ts";

@@ -1,13 +1,12 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { isInTopic } from "@vitrine/core";
-import { parseCursor, KEY_WINDOWS, SERDE_NAMES, serdesOf, type TopicSerdes } from "@vitrine/api";
+import { KEY_WINDOWS, parseCursor, rejectRequest, SERDE_NAMES, serdesOf, type TopicSerdes } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { awaitPartitions, fail, findTopic, noPartition } from "@vitrine/kafka-client";
 import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { durationMs, parseDateMs, timeAgoMs } from "../http/parse-date.ts";
 import { cursorAt } from "../reader/reader-state.ts";
 import type { KeyFilter } from "../shared-tail/state/key-index.ts";

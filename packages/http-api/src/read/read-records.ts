@@ -11,11 +11,10 @@
  * - `upToDate` means that no partition is unavailable, and each was read to an end that covers every record that was
  *   acknowledged before the request (RD14).
  */
-import type { Problem } from "@vitrine/api";
+import { type Problem, problemOf, throwProblem } from "@vitrine/api";
 import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type LogRecord, recreationGaps, startPositions, type TailStart, unreadable } from "@vitrine/kafka-client";
-import { problemOf, throwProblem } from "@vitrine/operations";
 import { keyLimitOf } from "../access/key-limit.ts";
 import { pollWhileAvailable } from "../availability/watch-availability.ts";
 import { Latch } from "../latch.ts";

@@ -1,6 +1,6 @@
 /** Tails over plain HTTP: records as SSE or NDJSON, or bare values as lines. */
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, type Problem } from "@vitrine/api";
+import { formatCursor, type Problem, problemOf } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { watchAvailability } from "../availability/watch-availability.ts";
@@ -30,7 +30,6 @@ import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, type ReadQuery, TOO_LONG_ID } from "./read-options.ts";
 import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
-import { problemOf } from "@vitrine/operations";
 import { countError } from "@vitrine/http-server";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 

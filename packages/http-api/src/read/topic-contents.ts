@@ -1,9 +1,9 @@
 /** Collects a topic's committed records over several reads, for an assertion. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { DEFAULT_SERDES, formatCursor, type RecordFilter } from "@vitrine/api";
+import { DEFAULT_SERDES, expectedProblem, formatCursor, type RecordFilter, rejectRequest } from "@vitrine/api";
 import { findTopic, type LogRecord } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { AcknowledgedEnds, expectedProblem, rejectRequest } from "@vitrine/operations";
+import { AcknowledgedEnds } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { type DecodedRecord, decoderFor, jsonOf } from "../schemas/decoded-records.ts";
 import { applyFilter, type DecodedParts, type FilterResult } from "./assertion-filter.ts";

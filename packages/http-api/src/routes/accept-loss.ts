@@ -1,9 +1,8 @@
 /** Accepts the loss of damaged offsets that no replica can repair, or of a file that keeps a partition offline. */
-import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf } from "@vitrine/api";
+import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf, rejectRequest } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { findTopicWith } from "@vitrine/kafka-client";
 import { dataLossOf } from "@vitrine/monitoring";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";

@@ -1,7 +1,7 @@
 /** Waits for tests: for a topic's records, and until a group is ready or has caught up. A timeout is a 409. */
-import { parseRecordFilter, ReadRecord } from "@vitrine/api";
+import { expectedProblem, parseRecordFilter, ReadRecord, rejectRequest } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { expectedProblem, GroupWait, rejectRequest, whyNoMember, whyNotDone } from "@vitrine/operations";
+import { GroupWait, whyNoMember, whyNotDone } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onGroup, onTopic } from "../access/permissions.ts";

@@ -1,7 +1,7 @@
 /** How `vitrine backup` reaches the files of a bundle's host. It is internal: only the cluster secret gives access. */
 import { Readable } from "node:stream";
+import { rejectAs, rejectRequest } from "@vitrine/api";
 import { errorMessageOf, isNode } from "@vitrine/core";
-import { rejectAs, rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onCluster } from "../access/permissions.ts";

@@ -1,9 +1,8 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
-import { BrokerList, BrokerSummary, ClusterReply, ClusterReleases, countTopics } from "@vitrine/api";
+import { BrokerList, BrokerSummary, ClusterReleases, ClusterReply, countTopics, rejectAs } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
-import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
 import { readReleases } from "@vitrine/kafka-client";
 import { VISIBLE_TOPICS, onCluster } from "../access/permissions.ts";

@@ -4,8 +4,8 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { rejectRequest } from "@vitrine/api";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/monitoring/live-state";
-import { rejectRequest } from "@vitrine/operations";
 import { onCluster, onGroup, onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { durationMs } from "../http/parse-date.ts";

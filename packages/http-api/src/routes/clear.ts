@@ -1,6 +1,6 @@
 /** POST /clear: empties an ephemeral cluster's topics, and keeps everything that running clients depend on. */
+import { withSideEffects } from "@vitrine/api";
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
-import { withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
 import { clearWithState } from "../services/clear-state.ts";
 import { addRoute } from "./add-route.ts";

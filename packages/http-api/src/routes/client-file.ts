@@ -2,8 +2,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { httpProblem } from "@vitrine/api";
-import { throwProblem } from "@vitrine/operations";
+import { httpProblem, throwProblem } from "@vitrine/api";
 import { PUBLIC } from "../access/permissions.ts";
 import { isNotModified } from "../http/etag.ts";
 import type { RouteOptions } from "../options.ts";

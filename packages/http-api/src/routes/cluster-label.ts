@@ -1,6 +1,5 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
-import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
-import { throwProblem } from "@vitrine/operations";
+import { ClusterReply, httpProblem, LabelClusterBody, throwProblem } from "@vitrine/api";
 import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";

@@ -1,7 +1,6 @@
 /** GET /clusters: the clusters that this server serves, with their state and path. */
-import { ServedClusterList } from "@vitrine/api";
+import { rejectRequest, ServedClusterList } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectRequest } from "@vitrine/operations";
 import Type from "typebox";
 import { mayDescribeCluster } from "../access/permissions.ts";
 import { readClusterPath } from "../clusters/cluster-path.ts";

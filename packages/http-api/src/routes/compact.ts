@@ -1,7 +1,7 @@
 /** Compacts a topic now, on every replica. */
-import { type CompactProgress, CompactReply, PartitionSchema } from "@vitrine/api";
+import { type CompactProgress, CompactReply, expectedProblem, PartitionSchema, rejectRequest } from "@vitrine/api";
 import { findTopic, findTopicWith } from "@vitrine/kafka-client";
-import { compactTopic, expectedProblem, rejectRequest } from "@vitrine/operations";
+import { compactTopic } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";

@@ -4,12 +4,19 @@
  */
 import { compareText, isCompactOnly, SCHEMAS_POLICY_MESSAGE } from "@vitrine/core";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
+import {
+  type ConfigEntry,
+  ConfigList,
+  PatchConfigBody,
+  rejectRequest,
+  withSideEffects,
+  WouldChangeConfig,
+} from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
 import { affectedReaders } from "@vitrine/monitoring";
-import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";
+import { alterTopicConfig, configEntries, wouldDelete } from "@vitrine/operations";
 import { onCluster, onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { readFlow } from "./read-flow.ts";

@@ -1,9 +1,9 @@
 /** The dry run and the conditions of the routes that delete records, so that they delete no more than was previewed. */
-import type { WouldDelete, WouldDeleteRecords } from "@vitrine/api";
+import { rejectRequest, type WouldDelete, type WouldDeleteRecords } from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import type { Admin } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { logBounds, rejectRequest } from "@vitrine/operations";
+import { logBounds } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { checkIfMatch, tagOf } from "../http/if-match.ts";

@@ -1,7 +1,7 @@
 /** Fault rules: /faults. Changing them needs the same authority as killing a broker. */
-import { Fault, FaultBody, FaultList } from "@vitrine/api";
+import { Fault, FaultBody, FaultList, rejectRequest } from "@vitrine/api";
 import { narrowerRoute, PROCESS_CONTROL } from "@vitrine/http-server";
-import { type FaultRules, rejectRequest } from "@vitrine/operations";
+import type { FaultRules } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";

@@ -1,7 +1,6 @@
 /** The data-flow graph. */
-import { FLOW_KINDS, FlowGraph } from "@vitrine/api";
+import { FLOW_KINDS, FlowGraph, rejectRequest } from "@vitrine/api";
 import { buildGraph, gapsOf, QueueReads, selectGraph } from "@vitrine/monitoring";
-import { rejectRequest } from "@vitrine/operations";
 import Type from "typebox";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";

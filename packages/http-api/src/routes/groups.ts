@@ -12,10 +12,13 @@ import {
   GroupOffsetsReply,
   type OffsetsByTopic,
   PartitionsByTopic,
+  rejectAs,
+  rejectRequest,
   ResetOffsetsBody,
   ResetOffsetsReply,
   SkipRecordBody,
   SkipRecordReply,
+  withSideEffects,
   WouldDeleteGroup,
 } from "@vitrine/api";
 import Type from "typebox";
@@ -30,11 +33,8 @@ import {
   groupDetail,
   groupLag,
   groupSummaries,
-  rejectAs,
-  rejectRequest,
   resetOffsets,
   skipRecord,
-  withSideEffects,
 } from "@vitrine/operations";
 import { isNotModified } from "../http/etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";

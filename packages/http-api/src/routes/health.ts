@@ -1,7 +1,7 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
+import { rejectRequest } from "@vitrine/api";
 import { describeDiskFault } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";

@@ -1,6 +1,5 @@
 /** The console, the manual and the client for pages are files of the installation, which npm can remove at any time. */
-import { httpProblem } from "@vitrine/api";
-import { throwProblem } from "@vitrine/operations";
+import { httpProblem, throwProblem } from "@vitrine/api";
 import type { FastifyRequest } from "fastify";
 import { mayDescribeCluster } from "../access/permissions.ts";
 import type { RouteOptions } from "../options.ts";

@@ -1,8 +1,7 @@
 /** GET, PUT, PATCH and DELETE /topics/{topic}/keys/{key}: a topic as a map from keys to values. */
-import { ABSENT_VERSION, formatVersion, ProduceReply } from "@vitrine/api";
+import { ABSENT_VERSION, formatVersion, ProblemError, ProduceReply, rejectRequest } from "@vitrine/api";
 import { Backoff, conditionMismatch, fail, findTopic, KafkaError, type NewRecord } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { ProblemError, rejectRequest } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type, { type Static } from "typebox";
 import { onTopic } from "../access/permissions.ts";

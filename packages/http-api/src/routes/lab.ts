@@ -10,13 +10,15 @@ import {
   type LabReply,
   labScenario,
   type LabScenarioName,
+  rejectRequest,
+  throwProblem,
 } from "@vitrine/api";
 import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
-import { type Lab, throwProblem, rejectRequest } from "@vitrine/operations";
+import type { Lab } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
 import { requireStartupToken } from "../access/startup-token.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";

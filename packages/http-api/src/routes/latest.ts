@@ -1,7 +1,6 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
-import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply } from "@vitrine/api";
+import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply, throwProblem } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import Type from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";

@@ -3,9 +3,8 @@
  * instance of its own, with the same hooks. The listening instance passes on the requests that it has no route for.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, ProblemError } from "@vitrine/api";
 import type { ContainedErrors } from "@vitrine/core";
-import { ProblemError } from "@vitrine/operations";
 import type { FastifyInstance, onRequestHookHandler, RouteOptions } from "fastify";
 import { problemText, RouteTable } from "../errors/error-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";

@@ -1,10 +1,9 @@
 /** Reads one record by offset, as an envelope or as its original value. */
-import { offsetOutOfRange, ReadReply } from "@vitrine/api";
+import { offsetOutOfRange, ReadReply, rejectAs, throwProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyReply } from "fastify";
 import Type from "typebox";
-import { throwProblem, rejectAs } from "@vitrine/operations";
 import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { isJson } from "../body/json-scanner.ts";

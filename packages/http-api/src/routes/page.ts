@@ -1,6 +1,6 @@
 /** Pagination: requests take `limit` and an opaque `cursor`; responses have `{data, next}` and a Link header. */
+import { rejectRequest } from "@vitrine/api";
 import { compareText, type NodeId } from "@vitrine/core";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Static } from "typebox";
 import Type from "typebox";

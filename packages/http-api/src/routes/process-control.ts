@@ -4,7 +4,7 @@
  */
 import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { PROCESS_ACTIONS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
+import { httpProblem, preflight, PROCESS_ACTIONS, ProcessReply, rejectRequest, throwProblem } from "@vitrine/api";
 import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessAction } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
@@ -12,7 +12,6 @@ import type { Static } from "typebox";
 import { afterCatchingUp } from "../access/catching-up.ts";
 import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import type { ProcessControl, ProcessResult, ResizeCommand } from "@vitrine/operations";
 import { requireStartupToken } from "../access/startup-token.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";

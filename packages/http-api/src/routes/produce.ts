@@ -20,7 +20,7 @@
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope } from "@vitrine/api";
+import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope, rejectRequest } from "@vitrine/api";
 import { chargeRequest, type Expansion } from "@vitrine/http-server";
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
@@ -41,7 +41,6 @@ import { conditionMismatch, fail, findTopic, KafkaError } from "@vitrine/kafka-c
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";

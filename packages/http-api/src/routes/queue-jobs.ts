@@ -11,8 +11,9 @@ import {
   QueueWorkerList,
   ReceiveFrame,
   ReceiveReply,
+  rejectRequest,
+  throwProblem,
 } from "@vitrine/api";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import { isLostInTransit } from "../faults/route-faults.ts";
 import Type, { type TUnsafe } from "typebox";

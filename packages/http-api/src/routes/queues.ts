@@ -3,6 +3,7 @@ import {
   ChangeQueueBody,
   CreateQueueBody,
   DeadJobList,
+  expectedProblem,
   OffsetSchema,
   type OpenJob,
   OpenJobList,
@@ -11,8 +12,10 @@ import {
   QueueDetail,
   QueueList,
   RedriveReply,
+  rejectRequest,
+  throwProblem,
+  withSideEffects,
 } from "@vitrine/api";
-import { expectedProblem, rejectRequest, throwProblem, withSideEffects } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import {
   checkCount,

@@ -3,16 +3,17 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   CancelledReassignments,
   ElectionReply,
+  OngoingReassignments,
   ReassignBody,
   ReassignmentPlan,
-  OngoingReassignments,
+  rejectAs,
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic, findTopicWith } from "@vitrine/kafka-client";
-import { moveLeader, rejectAs } from "@vitrine/operations";
+import { moveLeader } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";

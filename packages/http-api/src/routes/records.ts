@@ -1,8 +1,7 @@
 /** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, isBackwardCursor, ReadReply, strictObject } from "@vitrine/api";
+import { formatCursor, isBackwardCursor, ReadReply, rejectRequest, strictObject, throwProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { rejectRequest, throwProblem } from "@vitrine/operations";
 import Type from "typebox";
 import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";

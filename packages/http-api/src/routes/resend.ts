@@ -1,8 +1,7 @@
 /** Resends the dead letters of sink connectors. It needs no Connect worker. */
-import { ResendReply } from "@vitrine/api";
+import { rejectRequest, ResendReply } from "@vitrine/api";
 import { recordChanges } from "@vitrine/http-server";
 import { findTopic } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { type LetterPosition, previewResend, resendLetters } from "@vitrine/queues";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";

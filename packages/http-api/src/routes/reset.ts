@@ -1,7 +1,8 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
+import { rejectRequest, withSideEffects } from "@vitrine/api";
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyRequest } from "fastify";
-import { rejectRequest, resetCluster, restoreProcesses, withSideEffects } from "@vitrine/operations";
+import { resetCluster, restoreProcesses } from "@vitrine/operations";
 import { liveMembersWarning } from "../groups/live-members-warning.ts";
 import type { RouteOptions } from "../options.ts";
 import { addRoute } from "./add-route.ts";

@@ -1,6 +1,5 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
-import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
-import { rejectRequest, throwProblem } from "@vitrine/operations";
+import { DecodeBody, DecodeReply, EncodeBody, EncodeReply, rejectRequest, throwProblem } from "@vitrine/api";
 import { bodyMemory, jsonExpansion } from "@vitrine/http-server";
 import { onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";

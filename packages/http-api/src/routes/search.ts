@@ -4,6 +4,7 @@ import {
   DEFAULT_SERDES,
   formatCursor,
   kafkaProblem,
+  problemOf,
   SerdeParameters,
   serdeParameters,
   strictObject,
@@ -22,7 +23,7 @@ import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../read/read-options.ts";
-import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
+import { type FoundRecord, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../http/query.ts";
 import { endCursorOf, planOf, rejectTypedKey } from "../search/search-plan.ts";

@@ -1,8 +1,16 @@
 /** Session routes: describing the caller, signing in and out, changing the password, and issuing tickets. */
-import { aclRow, ChangePasswordBody, grantRow, SessionReply, type SessionUser, SignInBody } from "@vitrine/api";
+import {
+  aclRow,
+  ChangePasswordBody,
+  grantRow,
+  rejectRequest,
+  SessionReply,
+  type SessionUser,
+  SignInBody,
+  throwProblem,
+} from "@vitrine/api";
 import { isNode, principalText } from "@vitrine/core";
 import { credentialsIn, type Identity, isSameOriginOrNoPage, SIGNED_OUT } from "@vitrine/http-server";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { isAdministrator, reservedPattern, roleOf } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";

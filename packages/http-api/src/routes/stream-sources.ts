@@ -1,9 +1,8 @@
 /** Determines from the content type and query whether a body is a record stream, and how to split and parse it. */
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, throwProblem } from "@vitrine/api";
 import { CSV_SEPARATORS, ownValue } from "@vitrine/core";
 import type { CsvRecord } from "@vitrine/formats/csv";
 import { FileError, type FileLine, type LineOptions, LineReader } from "@vitrine/formats/files";
-import { throwProblem } from "@vitrine/operations";
 import { arrayBodySplitter } from "../body/array-body-splitter.ts";
 import { fileSplitter } from "../body/body-splitter.ts";
 import { jsonValue, parseRecordLine } from "../body/envelope.ts";

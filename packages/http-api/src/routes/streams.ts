@@ -1,8 +1,7 @@
 /** Applications of `vitrine/streams`, read from their `APPLICATION_ID-streams-status` topics. */
-import { StreamsDetail, StreamsList, type StreamsSummary } from "@vitrine/api";
+import { rejectAs, StreamsDetail, StreamsList, type StreamsSummary } from "@vitrine/api";
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
 import { mergeReports, StatusReader, summaryOf } from "@vitrine/monitoring";
-import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
 import { authorizeTopics, topicsDenial } from "../access/permissions.ts";
 import { addRoute } from "./add-route.ts";

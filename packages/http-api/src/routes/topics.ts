@@ -1,28 +1,23 @@
 /** Topic routes: create, list, describe, add partitions and delete. */
 import {
+  countTopics,
   CreateTopicBody,
   LeaderEpochsList,
   PatchTopicBody,
+  rejectAs,
+  rejectRequest,
+  replicationFactorOf,
   TopicDetail,
   TopicList,
+  withSideEffects,
   WouldDeleteRecords,
-  replicationFactorOf,
-  countTopics,
 } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
-import {
-  discardedWritesOf,
-  leaderEpochs,
-  logBounds,
-  putTopic,
-  rejectAs,
-  rejectRequest,
-  withSideEffects,
-} from "@vitrine/operations";
+import { discardedWritesOf, leaderEpochs, logBounds, putTopic } from "@vitrine/operations";
 import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";

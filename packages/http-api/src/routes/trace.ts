@@ -1,11 +1,10 @@
 /** GET /topics/{topic}/partitions/{partition}/trace: traces the next record through each stage. */
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, rejectRequest, throwProblem } from "@vitrine/api";
 import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, findTopicWith } from "@vitrine/kafka-client";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, forwardToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";

@@ -2,8 +2,7 @@
 import { recordTimeMs } from "@vitrine/kafka-client";
 import type { FaultSubject } from "@vitrine/core";
 import { chargeRequest, denialOf, type Identity } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
-import { RunTransactionBody, RunTransactionReply } from "@vitrine/api";
+import { RunTransactionBody, RunTransactionReply, throwProblem } from "@vitrine/api";
 import { authorize, authorizeTopics } from "../access/permissions.ts";
 import { recordsExpansion } from "../body/expansion.ts";
 import { mediaType } from "../body/media-type.ts";

@@ -1,5 +1,5 @@
+import { rejectAs } from "@vitrine/api";
 import { SCHEMAS_TOPIC } from "@vitrine/core";
-import { rejectAs } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { rejectUnavailable } from "./write-with-schema.ts";
 

@@ -3,10 +3,9 @@
  * schemas apply unless the request names others, or sends raw bytes.
  */
 import { isUtf8 } from "node:buffer";
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, ProblemError, rejectRequest, throwProblem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS, schemaIdHeader } from "@vitrine/core";
 import { type NewRecord, recordTimeMs } from "@vitrine/kafka-client";
-import { ProblemError, throwProblem, rejectRequest } from "@vitrine/operations";
 import type { AddressedEnvelope, Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
 import type { StreamSource } from "../produce/stream-run.ts";

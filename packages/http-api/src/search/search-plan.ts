@@ -8,8 +8,9 @@ import {
   type RecordFilter,
   type RecordRanges,
   requiredKey,
-  type TopicSerdes,
   serdesOf,
+  throwProblem,
+  type TopicSerdes,
 } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
@@ -17,7 +18,7 @@ import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import { type OffsetRange, throwProblem, type SearchOrder, type SearchPlan } from "@vitrine/operations";
+import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { withStoredKey } from "../keys/stored-key.ts";
 import type { RequestContext } from "../options.ts";

@@ -1,6 +1,6 @@
 /** /oidc/login and /oidc/callback: console sign-in with an OpenID Connect provider. */
+import { rejectRequest } from "@vitrine/api";
 import { loginEpoch, userNames } from "@vitrine/core";
-import { rejectRequest } from "@vitrine/operations";
 import Type from "typebox";
 import { withoutPrefix } from "../http/path-prefix.ts";
 import { querySchema } from "../http/query.ts";

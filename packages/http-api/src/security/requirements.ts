@@ -1,6 +1,6 @@
 /** What the session and token routes require of the server and of the caller's credentials. */
+import { ProblemError, rejectRequest } from "@vitrine/api";
 import type { Identity, Unauthenticated } from "@vitrine/http-server";
-import { ProblemError, rejectRequest } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { type Login, passwordLoginOf } from "./accounts.ts";
 import type { Authenticator } from "./authenticator.ts";

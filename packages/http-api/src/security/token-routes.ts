@@ -8,10 +8,11 @@ import {
   CreatePageTokenBody,
   grantRow,
   httpProblem,
+  rejectRequest,
+  throwProblem,
 } from "@vitrine/api";
 import type { ApiToken } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
-import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { isAdministrator } from "@vitrine/security";
 import Type from "typebox";
 import { upgradeObstacle } from "@vitrine/kafka-client";

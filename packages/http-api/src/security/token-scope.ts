@@ -1,9 +1,15 @@
 /** Works out the scope of a new token from the request and from its creator's permissions (HA11). */
-import { type CreateApiTokenBody, type CreatePageTokenBody, grantOfRow, type PageGrant } from "@vitrine/api";
+import {
+  type CreateApiTokenBody,
+  type CreatePageTokenBody,
+  grantOfRow,
+  type PageGrant,
+  rejectRequest,
+  throwProblem,
+} from "@vitrine/api";
 import { packScope } from "@vitrine/security/authentication";
 import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
 import { denialOf, type Identity, type KeyLimit, type RecordLimit } from "@vitrine/http-server";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { covers, coversAll, includesOperation } from "@vitrine/security";
 import { soleKeyLimit } from "./tokens.ts";
 

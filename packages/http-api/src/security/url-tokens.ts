@@ -1,9 +1,8 @@
 /** The rate limits of tokens in URLs, and the counts of their rejections (HA28). */
 import { hash } from "node:crypto";
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, throwProblem } from "@vitrine/api";
 import { LruMap } from "@vitrine/core";
 import type { Authentication, Identity } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 import { Sampler } from "../subscriptions/sampler.ts";
 
 export const DEFAULT_RATE_PER_SECOND = 100;

@@ -1,8 +1,8 @@
 /** Calls the cluster's SQL service with the credentials of a request. */
 import type { IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
+import { rejectRequest } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import { NoResponseError, requestAsCaller } from "../http/proxy.ts";
 import { callService, type ServiceAddresses } from "./service-routes.ts";

@@ -3,8 +3,8 @@
  * own server. The guard has already checked the request, so the headers that it checked are not forwarded.
  */
 import { urlToHttpOptions } from "node:url";
+import { rejectRequest } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
-import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { NoResponseError, type ProxyTarget, proxyRequest } from "../http/proxy.ts";

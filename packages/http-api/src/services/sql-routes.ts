@@ -1,8 +1,7 @@
 /** Forwards `/sql` and everything below it to the SQL service, which authorizes each statement as the caller. */
 import type { IncomingMessage } from "node:http";
-import { kafkaProblem } from "@vitrine/api";
+import { kafkaProblem, throwProblem } from "@vitrine/api";
 import { clientHeaders } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";

@@ -1,9 +1,8 @@
 /** Reads a table's events from the SQL service, for a caller that has a live connection to this process. */
 import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
-import type { Problem } from "@vitrine/api";
+import { type Problem, throwProblem } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import { throwProblem } from "@vitrine/operations";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { NoResponseError, type OnwardCaller, requestAs } from "../http/proxy.ts";
 import { callService, type ServiceAddresses, type ServiceTarget } from "./service-routes.ts";

@@ -1,5 +1,5 @@
+import { rejectRequest } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test, vi } from "vitest";
 import { failCalls } from "../../test/engine-calls.ts";

@@ -2,7 +2,7 @@
  * Drives the `ReaderState` of a stream: it opens and loads the sources that the state requests, and runs the transport
  * from the delivery queue. With keys, a `records` event may be empty, and then only reports progress.
  */
-import type { Problem } from "@vitrine/api";
+import { expectedProblem, type Problem } from "@vitrine/api";
 import { HTTP_CLIENT_ID, type Uuid } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
@@ -13,7 +13,6 @@ import {
   type TailOptions,
   type TailStart,
 } from "@vitrine/kafka-client";
-import { expectedProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { cursorAt, type Positions, ReaderState, type Request, type Source } from "../reader/reader-state.ts";
 import { recordReplayWork, runSoon, sliceTimeMs } from "./delivery-queue.ts";

@@ -1,9 +1,8 @@
 /** Checks the writes of a `produce` frame and assigns their records to partitions (WP1, WP6). */
-import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
+import { type Problem, type ProducedRange, type ProduceFrame, rejectRequest } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, recordCheck, recordTimeMs } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";

@@ -1,9 +1,16 @@
 /** The `produce` frames in progress on one WebSocket connection (WP3 to WP5, WP7). Each gets exactly one response. */
-import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
+import {
+  httpProblem,
+  problemOf,
+  PRODUCE_LIMITS,
+  type ProduceFrame,
+  rejectAs,
+  type SubId,
+  throwProblem,
+} from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { awaitPartitions, failureOf, producerIdOf, untilMetadata, WITHDRAWN } from "@vitrine/kafka-client";
-import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { bodyMemory } from "@vitrine/http-server";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";

@@ -1,8 +1,7 @@
 /** The topic of a `state` frame, in which each key's latest value must stay until it is replaced or deleted (WP9). */
-import { durationText } from "@vitrine/api";
+import { durationText, rejectRequest } from "@vitrine/api";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { rejectRequest } from "@vitrine/operations";
 
 /** The configs with which such a topic is created. */
 export const STATE_CONFIGS = { "cleanup.policy": "compact" };

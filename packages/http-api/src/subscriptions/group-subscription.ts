@@ -2,12 +2,19 @@
  * A record subscription in a consumer group: one tail per topic over the assigned partitions, reopened as the
  * assignment changes.
  */
-import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
+import {
+  type AckFrame,
+  formatCursor,
+  parseCursor,
+  type Problem,
+  problemOf,
+  type SubGroupFrame,
+  throwProblem,
+} from "@vitrine/api";
 import { objectOf, ownValue, type Position, type TopicPartition } from "@vitrine/core";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { groupFailure, byTopic, KafkaError } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
-import { problemOf, throwProblem } from "@vitrine/operations";
 import { withStoredKey } from "../keys/stored-key.ts";
 import type { RequestContext } from "../options.ts";
 import { gapFields } from "../reader/event-fields.ts";

@@ -20,9 +20,15 @@
  * the string that was built for one page to the next.
  */
 import type { Position } from "@vitrine/core";
-import { formatCursor, type Problem, serdesOf, type SubGroupFrame, type SubRecordsFrame } from "@vitrine/api";
+import {
+  formatCursor,
+  type Problem,
+  problemOf,
+  serdesOf,
+  type SubGroupFrame,
+  type SubRecordsFrame,
+} from "@vitrine/api";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
-import { problemOf } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { withVersion } from "../read/record-json.ts";
 import { type Gap, gapFields, progressFields } from "../reader/event-fields.ts";

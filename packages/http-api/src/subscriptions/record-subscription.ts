@@ -1,6 +1,5 @@
-import { type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@vitrine/api";
+import { formatCursor, rejectRequest, type SeekFrame, type SubRecordsFrame, WS_LIMITS } from "@vitrine/api";
 import { Admin, EARLIEST, LATEST, type TailStart } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { withStoredKey } from "../keys/stored-key.ts";
 import type { RequestContext } from "../options.ts";

@@ -3,8 +3,8 @@
  * frame and ends only that subscription.
  */
 import {
-  type ClientFrame,
   type AckFrame,
+  type ClientFrame,
   CLOSE,
   type CreditFrame,
   parseView,
@@ -15,11 +15,11 @@ import {
   type SubRecordsFrame,
   type SubTableFrame,
   type SubViewFrame,
+  throwProblem,
   WS_LIMITS,
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";

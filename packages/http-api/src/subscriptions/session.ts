@@ -4,10 +4,9 @@
  * socket.
  */
 import { randomUUID } from "node:crypto";
-import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
+import { type ClientFrame, CLOSE, type Problem, type SubId, throwProblem, WS_LIMITS } from "@vitrine/api";
 import { CONNECTION_CLOSED, type FaultPoint, type FaultRule, unreachable } from "@vitrine/core";
 import type { ErrorCounter, Identity } from "@vitrine/http-server";
-import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
 import { FrameFaults } from "../faults/frame-faults.ts";
 import type { MessageWriter } from "../live/message-writer.ts";

@@ -1,7 +1,6 @@
-import { parseCursor, type SubRecordsFrame } from "@vitrine/api";
+import { parseCursor, rejectRequest, type SubRecordsFrame } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { TailStart } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { parseDateMs, timeAgoMs } from "../http/parse-date.ts";
 
 /** Parses each topic's start position. Throws a `ProblemError` if one is invalid. */

@@ -2,7 +2,16 @@
  * Atomically writes records to several topics and commits group offsets under one transactional id. If any part is
  * rejected, the transaction is aborted and consumers with `isolation=committed` never see it.
  */
-import { httpProblem, type Problem } from "@vitrine/api";
+import {
+  expectedProblem,
+  httpProblem,
+  type Problem,
+  ProblemError,
+  problemOf,
+  rejectAs,
+  rejectRequest,
+  throwProblem,
+} from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
@@ -17,7 +26,6 @@ import {
   recordCheck,
   splitBySize,
 } from "@vitrine/kafka-client";
-import { expectedProblem, ProblemError, problemOf, throwProblem, rejectAs, rejectRequest } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicAutoCreator } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";

@@ -1,8 +1,9 @@
 /** The requests that confirm a suspected problem. Without suspects, only the releases are polled. */
+import { expectedProblem } from "@vitrine/api";
 import { type ContainedErrors, partitionKey } from "@vitrine/core";
-import { Admin, readReleases, type Releases } from "@vitrine/kafka-client";
+import { Admin, CommittedTimes, readReleases, type Releases } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
+import { partitionProducers } from "@vitrine/operations";
 import { nextOffset, type Wait } from "./rules/wait.ts";
 import { ReadBackoff } from "./rules/read-backoff.ts";
 import type { Hold } from "./rules/transaction-rules.ts";

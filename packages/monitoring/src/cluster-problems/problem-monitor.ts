@@ -10,8 +10,7 @@ import {
   type PublishedProblems,
 } from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { waitAtMost } from "@vitrine/operations";
-import type { Releases } from "@vitrine/kafka-client";
+import { type Releases, waitAtMost } from "@vitrine/kafka-client";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ExpiredMembers } from "./expired-members.ts";
 import {

@@ -8,7 +8,7 @@ import type {
   ServiceReport,
 } from "@vitrine/api";
 import type { ListedGroup } from "@vitrine/kafka-client";
-import type { ConnectStatuses } from "./connect-statuses.ts";
+import type { ConnectStatuses } from "@vitrine/api/connect-statuses";
 import { remoteQuery, reportedQuery, SQL_PREFIX } from "./observed-topologies.ts";
 import type { Polled } from "./polled-items.ts";
 

@@ -1,7 +1,7 @@
 /** Decides when the pipeline is polled (PL1). */
 import type { PipelineSnapshot, ServiceReport } from "@vitrine/api";
+import { waitAtMost } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { waitAtMost } from "@vitrine/operations";
 import { PipelineReader, type ReaderOptions } from "./pipeline-reader.ts";
 import { EMPTY_PIPELINE, type PipelineSource } from "./pipeline-source.ts";
 import { visiblePipeline } from "./visible-pipeline.ts";

@@ -1,12 +1,19 @@
 /** Reads the parts of the pipeline with one engine. */
-import type { ObservedApplication, ObservedQueue, PipelineSnapshot, QueueDetail, ServiceReport } from "@vitrine/api";
+import {
+  expectedProblem,
+  type ObservedApplication,
+  type ObservedQueue,
+  type PipelineSnapshot,
+  type QueueDetail,
+  type ServiceReport,
+} from "@vitrine/api";
+import { ConnectStatuses, findStatusTopic } from "@vitrine/api/connect-statuses";
 import type { ContainedErrors } from "@vitrine/core";
+import { TopicReplay, waitAtMost } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { expectedProblem, waitAtMost } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { mergeReports } from "../streams/merge-reports.ts";
 import { StatusReader } from "../streams/status-reader.ts";
-import { ConnectStatusReader, findStatusTopic } from "./connect-status-reader.ts";
 import { GroupListing } from "./group-listing.ts";
 import { mergePipeline, runsHere } from "./merge-pipeline.ts";
 import { applicationOf, SQL_PREFIX, STATUS_SUFFIX } from "./observed-topologies.ts";
@@ -44,7 +51,7 @@ export class PipelineReader {
       new PolledItems(read, (error) => {
         if (!closing.aborted && !expectedProblem(error)) errors.take("callback", "reading the pipeline's state", error);
       });
-    const [queues, statuses] = [new Queues(engine), new ConnectStatusReader()];
+    const [queues, statuses] = [new Queues(engine), new TopicReplay(() => new ConnectStatuses())];
     this.#services = polled(async () => (await serviceReports?.()) ?? null);
     const listing = new GroupListing(engine);
     this.#groups = polled(() => listing.read({ needsConnect: this.#readsStatuses }));

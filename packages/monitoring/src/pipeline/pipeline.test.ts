@@ -1,8 +1,7 @@
 import type { ObservedApplication, ServiceReport } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
-import { findStatusTopic } from "./connect-status-reader.ts";
-import { ConnectStatuses } from "./connect-statuses.ts";
+import { ConnectStatuses, findStatusTopic } from "@vitrine/api/connect-statuses";
 import { mergePipeline, type PipelineParts } from "./merge-pipeline.ts";
 import { PolledItems } from "./polled-items.ts";
 import { visiblePipeline } from "./visible-pipeline.ts";

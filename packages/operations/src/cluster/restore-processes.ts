@@ -1,8 +1,7 @@
 /** Undoes all process actions, for a reset (FO5). */
-import { type ProcessRow, RECOVERY_ACTIONS } from "@vitrine/api";
+import { type ProcessRow, RECOVERY_ACTIONS, rejectAs } from "@vitrine/api";
 import { untilMetadata } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectAs } from "../problems/problem-error.ts";
 import type { ProcessControl } from "./process-control.ts";
 
 const CHECK_INTERVAL_MS = 100;

@@ -1,7 +1,6 @@
-import { FAULT_LIMITS, type FaultBody } from "@vitrine/api";
+import { expectedProblem, FAULT_LIMITS, type FaultBody } from "@vitrine/api";
 import { type FaultClaim, type FaultMatch, type FaultSync, matchFault, randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test, vi } from "vitest";
-import { expectedProblem } from "../problems/problem-error.ts";
 import { FaultLedger } from "./fault-ledger.ts";
 import { NodeLink } from "./node-link.ts";
 

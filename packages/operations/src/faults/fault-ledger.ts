@@ -1,7 +1,6 @@
 /** A gateway's fault rules and their hits. It decides every hit in the cluster, and does no I/O (FI10 to FI12). */
-import { type Fault, FAULT_LIMITS, type FaultBody, type FaultHit } from "@vitrine/api";
+import { type Fault, FAULT_LIMITS, type FaultBody, type FaultHit, rejectRequest } from "@vitrine/api";
 import { type FaultMatch, type FaultRule, type Random, seededRandom } from "@vitrine/core";
-import { rejectRequest } from "../problems/problem-error.ts";
 import { describeRule, readRule, toFaultRule } from "./read-rule.ts";
 
 export type FaultState = Omit<Fault, "warnings">;

@@ -1,6 +1,6 @@
 /** The fault rules of a gateway: adds and removes them, distributes them to the nodes, and waits for their hits. */
 import { randomUUID } from "node:crypto";
-import type { Fault, FaultBody } from "@vitrine/api";
+import { type Fault, type FaultBody, rejectRequest } from "@vitrine/api";
 import {
   closest,
   type FaultClaim,
@@ -13,7 +13,6 @@ import {
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, FAULTS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
 import type { ProcessControl } from "../cluster/process-control.ts";
-import { rejectRequest } from "../problems/problem-error.ts";
 import { FaultLedger, type FaultState } from "./fault-ledger.ts";
 import { NodeLink, type PollResult } from "./node-link.ts";
 

@@ -7,9 +7,9 @@ import {
   faultErrors,
   type FaultRequestType,
   faultRequestTypes,
+  rejectRequest,
 } from "@vitrine/api";
 import { closest, counted, type ErrorName, type FaultRule } from "@vitrine/core";
-import { rejectRequest } from "../problems/problem-error.ts";
 import { describeOutage, outageEffects, readOutage } from "./outage-rule.ts";
 
 const TYPES: ReadonlyMap<string, FaultRequestType> = new Map(Object.entries(faultRequestTypes()));

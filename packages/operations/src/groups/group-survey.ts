@@ -1,7 +1,6 @@
 /** Reads many groups for a metrics scrape, within limits on the number of groups, partitions and time. */
 import type { NodeId } from "@vitrine/core";
-import type { Admin, ListedGroup } from "@vitrine/kafka-client";
-import { waitAtMost } from "../wait-at-most.ts";
+import { type Admin, type ListedGroup, waitAtMost } from "@vitrine/kafka-client";
 
 const CONCURRENT_GROUPS = 16;
 

@@ -3,8 +3,8 @@
  * lag in offsets, but not towards its time lag or status. The records of an open transaction count towards all three.
  */
 import type { Ends } from "@vitrine/core";
+import { CommittedTimes, type TimeQuery } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { CommittedTimes, type TimeQuery } from "./committed-times.ts";
 
 export class GroupTimes extends CommittedTimes {
   readonly #uncommitted: CommittedTimes;

@@ -6,8 +6,10 @@ import {
   httpProblem,
   type OffsetsByTopic,
   type PartitionsByTopic,
+  problemOf,
   type ResetOffset,
   type ResetOffsetsBody,
+  throwProblem,
 } from "@vitrine/api";
 import { type ActionChange, compareText, ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
@@ -20,8 +22,6 @@ import {
   unknownGroup,
   unreadable,
 } from "@vitrine/kafka-client";
-import { problemOf } from "../problems/failure-problems.ts";
-import { throwProblem } from "../problems/problem-error.ts";
 import { endsOf } from "./group-lag.ts";
 
 export type ResetTarget =

@@ -4,7 +4,7 @@
  * A group has one offset per partition. A consumer that commits in batches may have committed 100 and fail on 187, and
  * then 187 can only be skipped together with 100 to 186. The request confirms that with `from: 100`.
  */
-import type { SkipRecordBody, SkipRecordReply } from "@vitrine/api";
+import { rejectRequest, type SkipRecordBody, type SkipRecordReply, throwProblem, withSideEffects } from "@vitrine/api";
 import {
   type Admin,
   Backoff,
@@ -14,7 +14,6 @@ import {
   startPositions,
   unreadable,
 } from "@vitrine/kafka-client";
-import { rejectRequest, throwProblem, withSideEffects } from "../problems/problem-error.ts";
 import { UNFILTERED } from "../search/search-plan.ts";
 import { TopicSearch } from "../search/topic-search.ts";
 import { invalidField, offsetChange } from "./reset-offsets.ts";

@@ -1,7 +1,7 @@
 /** The lab of one cluster. Runs one scenario at a time and restores the cluster after each. */
-import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@vitrine/api";
+import { expectedProblem, httpProblem, type LabLine, labScenario, type LabScenarioName } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { expectedProblem, type Lab, type LabPreview, type LabRun, type ProcessControl } from "@vitrine/operations";
+import type { Lab, LabPreview, LabRun, ProcessControl } from "@vitrine/operations";
 import { chooseRoles, healthProblem } from "./cluster-health.ts";
 import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";

@@ -5,9 +5,8 @@
 import type { LabClient } from "@vitrine/api";
 import { errorFromCode, type ErrorName, type NodeId, VERSION, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { sleep } from "@vitrine/kafka-client";
+import { sleep, waitAtMost } from "@vitrine/kafka-client";
 import { type ChannelAuth, ClientConnection, type TlsChoice } from "@vitrine/kafka-connections";
-import { waitAtMost } from "@vitrine/operations";
 import { ApiKey, buildBatch, newInitProducerIdRequest, newProduceRequest } from "@vitrine/protocol";
 import { Ledger } from "./ledger.ts";
 import type { LabValue } from "./read-back.ts";

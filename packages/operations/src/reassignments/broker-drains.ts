@@ -3,10 +3,18 @@
  * the metadata log, and any server can continue it.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import type { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from "@vitrine/api";
+import {
+  type BrokerDrain,
+  type CancelledReassignments,
+  type DrainBody,
+  expectedProblem,
+  type ReassignmentPlan,
+  rejectAs,
+  rejectRequest,
+  withSideEffects,
+} from "@vitrine/api";
 import { countedWithInternal, isHiddenIn } from "@vitrine/core";
 import { type Admin } from "@vitrine/kafka-client";
-import { expectedProblem, rejectAs, rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 import { rejectUnsafe } from "./move-check.ts";
 import { readGoal } from "./read-goal.ts";
 import { PARTITIONS_MAX, type Reassignments } from "./reassignments.ts";

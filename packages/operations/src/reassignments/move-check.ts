@@ -1,7 +1,6 @@
 /** The check before every change of replicas: whether records would be lost, or writes would start to fail. Pure. */
-import type { ReassignmentRisk } from "@vitrine/api";
+import { type ReassignmentRisk, rejectRequest } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
-import { rejectRequest } from "../problems/problem-error.ts";
 import { DiskRoom } from "./disk-room.ts";
 import type { ClusterPartition, ReadGoal } from "./read-goal.ts";
 

@@ -1,7 +1,7 @@
 /** Moves a partition's leadership as Kafka's tools do: reorders its replicas, then elects the first. */
+import { rejectRequest, withSideEffects } from "@vitrine/api";
 import type { NodeId, TopicPartition } from "@vitrine/core";
 import { type Admin, findTopicWith } from "@vitrine/kafka-client";
-import { rejectRequest, withSideEffects } from "../problems/problem-error.ts";
 
 /** Without `to`, the next in-sync replica takes over. */
 export async function moveLeader(admin: Admin, { topic, partition }: TopicPartition, to?: NodeId) {

@@ -2,11 +2,10 @@
  * Parses a reassignment request into the selected partitions and their target replicas. Impossible requests are
  * rejected with a reason.
  */
-import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
+import { type ReassignablePartition, type ReassignBody, rejectAs, rejectRequest } from "@vitrine/api";
 import { counted, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, findTopic, findTopicWith, type Reassignment } from "@vitrine/kafka-client";
-import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
 import { DiskRoom } from "./disk-room.ts";
 import { type BrokerSizes, replicaSizes } from "./replica-sizes.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";

@@ -2,7 +2,7 @@
  * Plans, starts, monitors and cancels reassignments. The controller carries them out, driven by standard Kafka
  * requests.
  */
-import { kafkaProblem } from "@vitrine/api";
+import { kafkaProblem, rejectAs, throwProblem, withSideEffects } from "@vitrine/api";
 import type { CancelledReassignments, ReassignBody, ReassignmentPlan, OngoingReassignments } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import { type Admin, type Reassignment } from "@vitrine/kafka-client";
@@ -13,7 +13,6 @@ import { progressOf } from "./progress.ts";
 import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
-import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
 /** The controller's limit per request. */
 export const PARTITIONS_MAX = 10_000;

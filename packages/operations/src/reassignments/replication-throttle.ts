@@ -4,9 +4,9 @@
  * is in progress. Throttles that other tools have set stay.
  */
 import { setTimeout } from "node:timers/promises";
+import { rejectAs } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
-import { rejectAs } from "../problems/problem-error.ts";
 
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";

@@ -2,11 +2,11 @@
  * The part of a broker's report that the Kafka protocol can supply, for Apache Kafka and for Vitrine brokers that
  * cannot report themselves. Fetch ends at the high watermark, so a leader's outline does too.
  */
+import { expectedProblem } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { Engine, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Bounds, outlineWithin } from "../batches/describe-batches.ts";
-import { expectedProblem } from "../problems/problem-error.ts";
 import { type BrokerReport, outlineRangeOf, type ReplicaReport, type ReportQuery } from "./reports.ts";
 
 const REQUEST_MS = 5_000;

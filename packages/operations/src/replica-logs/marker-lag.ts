@@ -1,8 +1,8 @@
 /** Applies the rule of all other lag figures to a snapshot: offsets that hold only transaction markers are no lag. */
 import type { PartitionLogs } from "@vitrine/api";
 import { MARKER_LAG_MAX } from "@vitrine/core";
+import { waitAtMost } from "@vitrine/kafka-client";
 import type { GroupTimes } from "../groups/group-times.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 /** After that, the snapshot counts the markers. The read continues, and the next snapshot has its result. */
 const READ_MS = 300;

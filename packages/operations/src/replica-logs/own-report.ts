@@ -1,10 +1,9 @@
 /** A Vitrine broker's report on its own replicas, which it reads directly: in any role, and up to their log ends. */
 import type { BatchOutline, LogOutline } from "@vitrine/api";
 import type { ReplicaState, Uuid } from "@vitrine/core";
-import type { FetchedBatch } from "@vitrine/kafka-client";
+import { type FetchedBatch, waitAtMost } from "@vitrine/kafka-client";
 import type { BatchRange } from "../batches/outline-batch.ts";
 import { FETCH_BYTES, type FetchAt, scanBatches } from "../batches/scan-batches.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 import { outlineRangeOf, type ReplicaReport, type ReportQuery } from "./reports.ts";
 
 /** A slow disk shortens the outline. It must not make the whole broker look silent. */

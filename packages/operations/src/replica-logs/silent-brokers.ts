@@ -4,7 +4,7 @@
  * has one request at a time, for which no snapshot waits long, until it responds again.
  */
 import type { NodeId } from "@vitrine/core";
-import { waitAtMost } from "../wait-at-most.ts";
+import { waitAtMost } from "@vitrine/kafka-client";
 
 /** Enough for a broker that has recovered, and too short to be seen as a pause. */
 const PROBE_WAIT_MS = 100;

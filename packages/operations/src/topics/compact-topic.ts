@@ -5,11 +5,11 @@ import {
   type CompactProgress,
   type CompactReply,
   httpProblem,
+  throwProblem,
 } from "@vitrine/api";
 import { type ActionChange, counted, type NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/kafka-client/engine";
 import { type CompactionHolds, NO_COMPACTION_HOLDS } from "@vitrine/protocol/types";
-import { throwProblem } from "../problems/problem-error.ts";
 import { type BrokerOutcomes, compactReplicas } from "./compact-replicas.ts";
 
 /** A note names this many partitions, and counts the rest. */

@@ -1,9 +1,8 @@
 /** Deletes records from the start of partitions, and records the new log start offsets in the audit log. */
-import { kafkaProblem } from "@vitrine/api";
+import { kafkaProblem, throwProblem, withSideEffects } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Admin, EARLIEST, KafkaError } from "@vitrine/kafka-client";
-import { throwProblem, withSideEffects } from "../problems/problem-error.ts";
 import { knownOffsets } from "./log-bounds.ts";
 
 const STARTS_MS = 1_000;

@@ -1,11 +1,10 @@
 /** Creates a topic, or verifies that the existing one matches. Effective values are compared, not their spelling. */
-import { replicationFactorOf } from "@vitrine/api";
+import { rejectAs, replicationFactorOf } from "@vitrine/api";
 import type { CreateTopicBody } from "@vitrine/api";
 import { objectOf, parseConfigValue } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Admin } from "@vitrine/kafka-client";
-import { rejectAs } from "../problems/problem-error.ts";
 import { alterTopicConfig } from "./topic-config.ts";
 
 /** Selects the cluster's default. */

@@ -1,5 +1,5 @@
 /** Describes and changes configs, and predicts what a retention change deletes. */
-import type { ConfigEntry, WouldDelete } from "@vitrine/api";
+import { type ConfigEntry, problemOf, throwProblem, type WouldDelete } from "@vitrine/api";
 import { closest } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
@@ -10,8 +10,6 @@ import {
   type ConfigSource,
   KafkaError,
 } from "@vitrine/kafka-client";
-import { problemOf } from "../problems/failure-problems.ts";
-import { throwProblem } from "../problems/problem-error.ts";
 
 const SOURCES: Readonly<Record<ConfigSource, string>> = {
   UNKNOWN: "default",

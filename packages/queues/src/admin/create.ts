@@ -1,5 +1,12 @@
 /** Creates and changes queues. Every step can be repeated, and a queue exists only after the last one (QU1). */
-import { type ChangeQueueBody, type CreateQueueBody, httpProblem } from "@vitrine/api";
+import {
+  type ChangeQueueBody,
+  type CreateQueueBody,
+  expectedProblem,
+  httpProblem,
+  throwProblem,
+  withSideEffects,
+} from "@vitrine/api";
 import { checkTopicName, isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
@@ -13,7 +20,6 @@ import {
   startPositions,
   type TopicSpec,
 } from "@vitrine/kafka-client";
-import { expectedProblem, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import { unsupported } from "../kafka/problems.ts";
 import { invalidSetting, notAQueue, unknownQueue } from "../problems.ts";

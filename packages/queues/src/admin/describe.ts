@@ -1,7 +1,6 @@
 /** Describes queues. A count that cannot be read is null, so one unavailable broker fails no request (QU18). */
 import type { QueueDetail, QueuePartition, QueueSettings, QueueSummary } from "@vitrine/api";
-import type { Admin, ListedGroup } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
+import { type Admin, type ListedGroup, waitAtMost } from "@vitrine/kafka-client";
 import type { QueueBackend, QueueTarget } from "../backend.ts";
 import { countDeadJobs } from "../dead-letters/count.ts";
 import { readTarget, targetOf } from "../targets.ts";

@@ -1,6 +1,6 @@
 /** Purges and deletes queues. Neither deletes a record or a topic. */
+import { problemOf, throwProblem, withSideEffects } from "@vitrine/api";
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
-import { problemOf, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import { discardAllDeadJobs } from "../dead-letters/discard-all.ts";
 import { notAQueue } from "../problems.ts";

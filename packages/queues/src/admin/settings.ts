@@ -1,7 +1,6 @@
 /** Queue settings are group configs. This file converts, reads and writes them. */
-import type { ChangeQueueBody, QueueSettings } from "@vitrine/api";
-import { type Admin, type Config, type ConfigChanges, KafkaError, pollUntil } from "@vitrine/kafka-client";
-import { problemOf, throwProblem, waitAtMost } from "@vitrine/operations";
+import { type ChangeQueueBody, problemOf, type QueueSettings, throwProblem } from "@vitrine/api";
+import { type Admin, type Config, type ConfigChanges, KafkaError, pollUntil, waitAtMost } from "@vitrine/kafka-client";
 
 export const CONFIG_OF = {
   lock_ms: "share.record.lock.duration.ms",

@@ -1,6 +1,6 @@
 /** A deleted queue's dead jobs must not become those of the next queue with its name (QD10). */
+import { expectedProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { expectedProblem } from "@vitrine/operations";
 import { advance } from "./handled.ts";
 import { withRedriveLock } from "./lock.ts";
 import { existingTopic, pendingRanges, storeProgress } from "./progress.ts";

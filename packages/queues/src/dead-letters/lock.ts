@@ -1,7 +1,7 @@
 /** Changes to a queue's dead jobs exclude each other across processes (QD3). */
+import { throwProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, GroupLock, pollUntil } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import { redriveInProgress } from "./problems.ts";
 import { redriveGroup } from "@vitrine/protocol/types";
 

@@ -1,6 +1,6 @@
 /** Retries or discards one dead job (QD8). */
+import { throwProblem, withSideEffects } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { advance, isHandled } from "./handled.ts";
 import type { DeadLetter } from "./headers.ts";
 import { withRedriveLock } from "./lock.ts";

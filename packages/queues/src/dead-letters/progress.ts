@@ -1,8 +1,8 @@
 /** The part of a dead-letter topic that has not been redriven. Progress is stored as offsets of a consumer group. */
+import { throwProblem } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, EARLIEST, fail, LATEST, retry, storableTopicId, unreadable } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import { redriveGroup } from "@vitrine/protocol/types";
 import { advance, decodeProgress, encodeProgress, type Progress } from "./handled.ts";
 import { tooScattered } from "./problems.ts";

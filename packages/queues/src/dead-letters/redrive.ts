@@ -3,9 +3,8 @@
  * batch and loses nothing. A lock keeps concurrent calls from returning the same jobs. A transaction would not: its
  * aborted records reach queues that read uncommitted ones.
  */
-import type { Problem, RedriveReply } from "@vitrine/api";
+import { type Problem, type RedriveReply, throwProblem, withSideEffects } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { unknownQueue } from "../problems.ts";
 import { countRanges } from "./count.ts";
 import { advance, isHandled } from "./handled.ts";

@@ -2,11 +2,10 @@
  * Resends the dead letters of Kafka Connect to their original topics, each once (QD11). Their progress is stored like a
  * queue's, with the dead-letter topic in the place of the queue, so all users and servers share it.
  */
-import type { ResendReply } from "@vitrine/api";
+import { type ResendReply, withSideEffects } from "@vitrine/api";
 import { checkTopicName, isHiddenIn } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, isRecordFailure } from "@vitrine/kafka-client";
-import { withSideEffects } from "@vitrine/operations";
 import { advance, isHandled } from "./handled.ts";
 import { withRedriveLock } from "./lock.ts";
 import { produceCopies } from "./produce.ts";

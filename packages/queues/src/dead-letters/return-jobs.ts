@@ -1,9 +1,8 @@
 /** The two ways in which dead jobs return to their queue: as copies (QD2), or in place (QD7). */
-import type { Problem } from "@vitrine/api";
+import { type Problem, problemOf } from "@vitrine/api";
 import { checkTopicName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, failureOf, hiddenTopic, isRecordFailure, type ProducerRecord, sizeOf } from "@vitrine/kafka-client";
-import { problemOf } from "@vitrine/operations";
 import { redriveHeader, type StoredRecord } from "@vitrine/protocol";
 import { DELAY_HEADER } from "@vitrine/protocol/types";
 import type { JobControl } from "../native/job-control.ts";

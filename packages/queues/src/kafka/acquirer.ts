@@ -4,8 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { type NodeId, uuidFromBytes } from "@vitrine/core";
-import { sizeOf } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
+import { sizeOf, waitAtMost } from "@vitrine/kafka-client";
 import type { StoredRecord } from "@vitrine/protocol";
 import type { ShareFetchResponsePartitionData } from "@vitrine/protocol/types";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";

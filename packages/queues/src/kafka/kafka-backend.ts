@@ -1,8 +1,15 @@
 /** The queue backend for Apache Kafka. The gateway is a share consumer, and holds the locks for its workers. */
-import type { Acknowledgement, AcknowledgementResult, OpenJob, Problem, QueuePartition } from "@vitrine/api";
+import {
+  type Acknowledgement,
+  type AcknowledgementResult,
+  expectedProblem,
+  type OpenJob,
+  type Problem,
+  type QueuePartition,
+  throwProblem,
+} from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { expectedProblem, throwProblem, waitAtMost } from "@vitrine/operations";
+import { Admin, FRESHNESS_MS, untilMetadata, waitAtMost } from "@vitrine/kafka-client";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { keyOf, partitionsOf } from "../native/leader-call.ts";
 import { decodeReceipt, type Receipt } from "../native/receipt.ts";

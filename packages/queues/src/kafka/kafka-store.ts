@@ -1,4 +1,5 @@
 /** Queue administration on Apache Kafka, which lacks some settings and has no conditional creation. */
+import { throwProblem, withSideEffects } from "@vitrine/api";
 import {
   type Admin,
   type Config,
@@ -7,8 +8,8 @@ import {
   type NewShareOffset,
   pollUntil,
   retry,
+  waitAtMost,
 } from "@vitrine/kafka-client";
-import { throwProblem, waitAtMost, withSideEffects } from "@vitrine/operations";
 import { CONFIG_OF, COPY_RECORD, QUEUE_CONFIGS, readConfigs, settingsOf, writeConfigs } from "../admin/settings.ts";
 import type { QueueStore } from "../admin/store.ts";
 import { readDeadLetterTopic, writeDeadLetterTopic } from "./dead-letter-setting.ts";

@@ -1,9 +1,8 @@
 /** Acknowledges, renews and expires the jobs of one consumer (QK6 to QK8, QK12). */
-import type { Acknowledgement } from "@vitrine/api";
+import { type Acknowledgement, expectedProblem, throwProblem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff, fail, retry } from "@vitrine/kafka-client";
-import { expectedProblem, throwProblem } from "@vitrine/operations";
 import { type LeaderError, permanentFailure, unavailable } from "../native/leader-call.ts";
 import { settleProblem } from "../problems.ts";
 import { type CachedSettings, cachedSettings } from "./cached-settings.ts";

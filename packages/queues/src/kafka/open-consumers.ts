@@ -1,7 +1,6 @@
 /** The share consumers of all principals in this process. It bounds their number, and closes them for a purge. */
-import type { OpenJob } from "@vitrine/api";
+import { type OpenJob, throwProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { throwProblem } from "@vitrine/operations";
 import { tooManyQueues } from "./problems.ts";
 
 /** Each has one share session per leader, of the 2,000 that a broker allows by default. */

@@ -1,7 +1,7 @@
 /** The receives of one consumer. They share its fetches, and are served in order of arrival (QK5). */
+import { throwProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { fail, KafkaError, sleep } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { partitionsOf, permanentFailure, unavailable } from "../native/leader-call.ts";

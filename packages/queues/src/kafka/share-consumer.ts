@@ -1,9 +1,8 @@
 /** The share consumer of one queue and principal: its membership, its sessions and their lifetime (QK3, QK4). */
-import type { Acknowledgement, OpenJob } from "@vitrine/api";
+import { type Acknowledgement, type OpenJob, throwProblem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin, isRetriable } from "@vitrine/kafka-client";
-import { throwProblem, waitAtMost } from "@vitrine/operations";
+import { Admin, isRetriable, waitAtMost } from "@vitrine/kafka-client";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { readTarget, StaleTargetError } from "../targets.ts";
 import { Acquirer } from "./acquirer.ts";

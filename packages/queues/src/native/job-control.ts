@@ -1,9 +1,8 @@
 /** Changes the state of single jobs without a receipt. Only Vitrine's brokers can do that (QD9). */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import { type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { pollUntil } from "@vitrine/kafka-client";
-import { throwProblem } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import type { JobSource } from "../dead-letters/headers.ts";
 import { Settler } from "./settler.ts";

@@ -2,8 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { type Uuid, uuidFromBytes } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { sizeOf } from "@vitrine/kafka-client";
-import { waitAtMost } from "@vitrine/operations";
+import { sizeOf, waitAtMost } from "@vitrine/kafka-client";
 import {
   ApiKey,
   jsonTag,

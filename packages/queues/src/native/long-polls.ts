@@ -1,10 +1,10 @@
 /**
  * The receives that wait for jobs of one queue. They share one wait request per leader, and are served in order (QU9).
  */
+import { ProblemError, throwProblem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff } from "@vitrine/kafka-client";
-import { ProblemError, throwProblem } from "@vitrine/operations";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { tooManyWaiters, unknownQueue } from "../problems.ts";
 import type { JobSource } from "./job-source.ts";

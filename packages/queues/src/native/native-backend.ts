@@ -1,7 +1,14 @@
 /** The queue backend for Vitrine's brokers, which lock jobs without a share session (`protocol/src/queue-tags.ts`). */
-import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
+import {
+  type Acknowledgement,
+  type AcknowledgementResult,
+  type OpenJob,
+  type QueuePartition,
+  type QueueWorker,
+  throwProblem,
+} from "@vitrine/api";
+import { waitAtMost } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { throwProblem, waitAtMost } from "@vitrine/operations";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { failedAcknowledgement, invalidReceipt, tooLong } from "../problems.ts";

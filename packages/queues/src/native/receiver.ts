@@ -1,8 +1,8 @@
 /** The receives of one queue. Leaders are visited one after another, which makes the maximum exact (QU6, QU8). */
+import { throwProblem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Backoff, fail, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { throwProblem, waitAtMost } from "@vitrine/operations";
+import { Backoff, fail, FRESHNESS_MS, untilMetadata, waitAtMost } from "@vitrine/kafka-client";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { workerBusy } from "../problems.ts";
 import { StaleTargetError } from "../targets.ts";

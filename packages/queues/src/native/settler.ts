@@ -1,9 +1,8 @@
 /** Sends settlements to partition leaders, in batches, and retries them through failovers (QU14, QU15). */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, problemOf } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Backoff, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf, waitAtMost } from "@vitrine/operations";
+import { Backoff, FRESHNESS_MS, untilMetadata, waitAtMost } from "@vitrine/kafka-client";
 import {
   ApiKey,
   jsonTag,

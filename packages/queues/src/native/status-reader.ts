@@ -2,8 +2,7 @@
 import type { OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
 import { compareText, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { fail } from "@vitrine/kafka-client";
-import { CommittedTimes, waitAtMost } from "@vitrine/operations";
+import { CommittedTimes, fail, waitAtMost } from "@vitrine/kafka-client";
 import {
   ApiKey,
   type DescribeShareGroupOffsetsResponse,

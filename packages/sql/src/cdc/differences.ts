@@ -1,5 +1,5 @@
 /** Words why a table may differ from its source, each time with a fix that ends that (XD10, XD11, XD16, XD17). */
-import type { TopicWriter } from "@vitrine/monitoring/connect-statuses";
+import type { TopicWriter } from "@vitrine/api/connect-statuses";
 import { formatName, formatString } from "../language/names.ts";
 import { formatType } from "../language/types.ts";
 import type { StepOf } from "../planner/plan.ts";

@@ -5,8 +5,8 @@
  * quiet, and the table would be served as exact and current. Connect's status topic has the missing facts: which
  * connector writes a topic, whether it runs, and the problems that Vitrine's connector has found in the database.
  */
-import type { Admin } from "@vitrine/kafka-client";
-import { ConnectStatusReader, findStatusTopic, type TopicWriter } from "@vitrine/monitoring/connect-statuses";
+import { ConnectStatuses, findStatusTopic, type TopicWriter } from "@vitrine/api/connect-statuses";
+import { type Admin, TopicReplay } from "@vitrine/kafka-client";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { differenceInConnectors } from "../cdc/differences.ts";
 import type { Totals } from "../cdc/totals.ts";
@@ -14,7 +14,9 @@ import { RecentRead } from "./recent-read.ts";
 import type { StatementContext } from "./statement-context.ts";
 import { lookUpTopic } from "./topics.ts";
 
-async function readStatuses(admin: Admin, reader: ConnectStatusReader, signal: AbortSignal) {
+const newReader = () => new TopicReplay(() => new ConnectStatuses());
+
+async function readStatuses(admin: Admin, reader: TopicReplay<ConnectStatuses>, signal: AbortSignal) {
   const { engine } = admin;
   await engine.loadTopics?.(null);
   const [name = "connect-status"] = findStatusTopic(Array.from(engine.topics(), (topic) => topic.name));
@@ -25,14 +27,14 @@ async function readStatuses(admin: Admin, reader: ConnectStatusReader, signal: A
 /** A deleted connector leaves its group behind, so only the status topic shows whether the sink still exists. */
 export async function sinkGroupsAmong(groups: readonly string[], { admin, session }: StatementContext) {
   const named = groups.filter((group) => group.startsWith("connect-"));
-  const statuses = named.length === 0 ? null : await readStatuses(admin, new ConnectStatusReader(), session.signal);
+  const statuses = named.length === 0 ? null : await readStatuses(admin, newReader(), session.signal);
   return statuses?.connectors(new Set(named)).flatMap(({ group }) => group ?? []) ?? named;
 }
 
 export class SourceConnectors {
   readonly #admin: Admin;
   readonly #closing: AbortSignal;
-  readonly #reader = new ConnectStatusReader();
+  readonly #reader = newReader();
   readonly #recent = new RecentRead();
   #byTopic: ReadonlyMap<string, readonly TopicWriter[]> = new Map();
   #groupIds: ReadonlySet<string> = new Set();

@@ -1,6 +1,6 @@
 /** GET, POST and DELETE /acls. */
 import { hash } from "node:crypto";
-import { AclList, aclOfRow, aclRow, AclsReply, CreateAclsBody } from "@vitrine/api";
+import { AclList, aclOfRow, aclRow, AclsReply, CreateAclsBody, rejectRequest } from "@vitrine/api";
 import {
   ACL_OPERATION_CODES,
   ACL_PERMISSION_CODES,
@@ -10,7 +10,6 @@ import {
   aclNames,
 } from "@vitrine/core";
 import { ADMINISTRATOR_ONLY, type RoutePermission } from "@vitrine/http-server";
-import { rejectRequest } from "@vitrine/operations";
 import { aclMistake } from "@vitrine/security";
 import Type, { type Static } from "typebox";
 import { readJson } from "../../body/read-json.ts";

@@ -5,6 +5,7 @@ import {
   DenialList,
   type DenialRow,
   OperationSchema,
+  rejectAs,
   ResourceTypeSchema,
 } from "@vitrine/api";
 import {
@@ -19,7 +20,6 @@ import {
   readPrincipal,
 } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { rejectAs } from "@vitrine/operations";
 import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
 import Type from "typebox";

@@ -1,8 +1,7 @@
 /** Lists and transfers the queues and queries that run with a user's permissions (US7, US8). */
-import { TransferBody, UserDependents } from "@vitrine/api";
+import { expectedProblem, rejectRequest, TransferBody, UserDependents, withSideEffects } from "@vitrine/api";
 import { errorMessageOf, isBlocked, type Principal } from "@vitrine/core";
 import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
-import { expectedProblem, rejectRequest, withSideEffects } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import { readJson } from "../../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../../http/if-match.ts";

@@ -1,10 +1,9 @@
 /** /users. A user is a name that has SCRAM credentials, ACLs or API tokens, or is disabled. See SPEC.md. */
-import { PutUserBody, UserList, UserRow } from "@vitrine/api";
+import { PutUserBody, rejectRequest, UserList, UserRow } from "@vitrine/api";
 import { saltPassword, SCRAM_MECHANISMS } from "@vitrine/security/authentication";
 import { type Acl, aclKey, ANONYMOUS, isBlocked, type Principal, userNames } from "@vitrine/core";
 import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import { type Admin, KafkaError } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
 import { aclsOfRole, hasRole, type Role, roleOf, ROLES } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";

@@ -6,8 +6,8 @@
 import { type Ends, lagOf, type NodeId, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { type GroupTimes, type TimeQuery, endsOf } from "@vitrine/operations";
-import { Admin } from "@vitrine/kafka-client";
+import { type GroupTimes, endsOf } from "@vitrine/operations";
+import { Admin, type TimeQuery } from "@vitrine/kafka-client";
 
 /** The limit on timestamp lookups per round. The rest wait for a later one. */
 const TIMES_MAX = 500;

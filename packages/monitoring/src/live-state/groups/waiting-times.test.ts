@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TimeQuery } from "@vitrine/operations";
+import type { TimeQuery } from "@vitrine/kafka-client";
 import { WaitingTimes } from "./waiting-times.ts";
 
 /** Emulates a leader: a timestamp is available once it has been fetched. */

@@ -3,7 +3,7 @@
  * timestamps can be read from the leader, so the last one read is used briefly until the newest is known. It belongs to
  * an older record, so the time lag may be overstated, by at most the age of that reading.
  */
-import type { TimeQuery } from "@vitrine/operations";
+import type { TimeQuery } from "@vitrine/kafka-client";
 import type { GroupEnds } from "./group-ends.ts";
 
 /** A timestamp lookup, with the key of its row. */

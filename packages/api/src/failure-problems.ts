@@ -2,16 +2,9 @@
  * Maps kafka-client failures to HTTP problems, with a status, JSON field names, and hints that name the endpoint to
  * use.
  */
-import {
-  formatVersion,
-  httpProblem,
-  kafkaProblem,
-  offsetOutOfRange,
-  type Problem,
-  type ProblemExtra,
-} from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
-import type { Failure, FailureReason } from "@vitrine/kafka-client";
+import type { ErrorName, Failure, FailureReason } from "@vitrine/core";
+import { httpProblem, kafkaProblem, offsetOutOfRange, type Problem, type ProblemExtra } from "./problem.ts";
+import { formatVersion } from "./records/record-version.ts";
 
 export function problemOf(failure: Failure): Problem {
   const { error, message, retriable, sideEffects, reason, ...details } = failure;

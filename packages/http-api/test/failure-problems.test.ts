@@ -1,6 +1,6 @@
+import { problemOf } from "@vitrine/api";
 import { failureOf, groupFailure } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
-import { problemOf } from "./failure-problems.ts";
 
 test("failure details become snake_case fields of the problem", () => {
   const failure = failureOf("NOT_ENOUGH_REPLICAS", "orders-0 has ISR [1]", {

@@ -1,5 +1,5 @@
 /** The connectors of workers that run elsewhere, from the records of their status topic (PL5). It does no I/O. */
-import type { ConnectorRunState, ObservedConnector } from "@vitrine/api";
+import type { ConnectorRunState, ObservedConnector } from "./pipeline-state.ts";
 
 const ENTRIES_MAX = 50_000;
 const KEY_LENGTH_MAX = 1_000;
@@ -35,6 +35,13 @@ export interface TopicWriter {
   readonly topics: readonly string[];
   /** Null unless it reports them, as Vitrine's CDC source does. */
   readonly captured: CapturedTables | null;
+}
+
+/** Matches by name, because Kafka does not record which topic the workers use. Returns at most one (PL5). */
+export function findStatusTopic(topics: readonly string[]): string[] {
+  if (topics.includes("connect-status")) return ["connect-status"];
+  const candidates = topics.filter((name) => /(?:^|[._-])connect[._-](?:cluster[._-])?status(?:es)?$/.test(name));
+  return candidates.length === 1 ? candidates : [];
 }
 
 export class ConnectStatuses {

@@ -6,7 +6,7 @@
  */
 import { type Ends, LAG_PROBE_RACK_ID, lagOf, LruMap, nextUnreadOffset, type NodeId } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { fetchFromLeader } from "@vitrine/kafka-client";
+import { fetchFromLeader } from "../read/fetch-leader.ts";
 
 export interface TimeQuery {
   readonly topic: string;
