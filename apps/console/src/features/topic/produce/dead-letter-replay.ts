@@ -3,6 +3,7 @@ import { memberSlices } from "@vitrine/live-client";
 import type { TailRecord } from "../../../live/tail-record.ts";
 import type { Route } from "../../../rest/send-envelopes.ts";
 import { type Header, headersOfEnvelope, shownHeader } from "../record/stored-headers.ts";
+import { lineOf } from "./edited-envelopes.ts";
 
 interface HeaderFormat {
   /** Followed by `topic` or `partition`, it names the header with that part of the origin. */
@@ -116,7 +117,7 @@ export function replayRoute(line: string, replay: Routing & { readonly keepsErro
   const members = memberSlices(line, 0);
   if (partition !== null && !members.has("partition")) members.set("partition", String(partition));
   if (!replay.keepsErrorHeaders) members.set("headers", JSON.stringify(letter.headers.filter(isOwnHeader)));
-  return { topic, line: `{${Array.from(members, ([key, json]) => `${JSON.stringify(key)}:${json}`).join()}}` };
+  return { topic, line: lineOf(members) };
 }
 
 function isOwnHeader([name]: Header): boolean {

@@ -17,6 +17,7 @@ export interface EnvelopeDraft {
 /** `draft` is null until the records are loaded for editing. */
 export function useEnvelopeDraft() {
   const [text, setText] = useState<string | null>(null);
+  const [loaded, setLoaded] = useState<readonly string[]>([]);
   const [error, setError] = useState<string | null>(null);
   const loading = useRef<AbortController | null>(null);
   const cancel = () => {
@@ -30,16 +31,20 @@ export function useEnvelopeDraft() {
     try {
       const lines = await collectEnvelopes(search, signal);
       if (lines === null)
-        setError("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
-      else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
+        return setError("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
+      const decoded = await decodeEnvelopes(search.topic, lines, signal);
+      setLoaded(decoded);
+      setText(decoded.join("\n"));
     } catch (thrown) {
       if (!signal.aborted) setError(explain(thrown).text);
     }
   };
   const draft = useMemo(
     (): EnvelopeDraft | null =>
-      text === null ? null : { text, parsed: readEnvelopes(text), hasSchemas: /"(?:key|value)_schema"/.test(text) },
-    [text],
+      text === null
+        ? null
+        : { text, parsed: readEnvelopes(text, loaded), hasSchemas: /"(?:key|value)_schema"/.test(text) },
+    [text, loaded],
   );
   return { draft, error, load, cancel, setText };
 }
@@ -56,7 +61,10 @@ export function EnvelopeEditor({
   return (
     <Field
       label="Records, one per line"
-      help={hasSchemas ? "Keys and values next to key_schema or value_schema are encoded with that schema." : undefined}
+      help={
+        "A record whose key you change goes to the new key's partition." +
+        (hasSchemas ? " Keys and values next to key_schema or value_schema are encoded with that schema." : "")
+      }
       error={parsed.ok ? null : parsed.message}
       className="mt-3 flex flex-col gap-1"
     >

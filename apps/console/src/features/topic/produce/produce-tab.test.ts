@@ -159,6 +159,6 @@ test("copies keep their partitions only where the target allows it, and edited l
   await page.click("send-records-go");
   expect(page.writes.at(-1)).toEqual([
     "POST /topics/orders/records?follow_keys=1&raw=1",
-    { key: "b", value_b64: btoa('9 "new"') },
+    { key: "b", partition: null, value_b64: btoa('9 "new"') },
   ]);
 });

@@ -5,6 +5,7 @@
 import { memberSlices } from "@vitrine/live-client";
 import { decodeForEdit, encodeEdited, schemaHeaderName, schemaSelector } from "../../../rest/schemas.ts";
 import { type Header, headersOfEnvelope, schemaHeaderOf, textAsBase64 } from "../record/stored-headers.ts";
+import { lineOf } from "./edited-envelopes.ts";
 
 type Members = Map<string, string>;
 
@@ -87,8 +88,4 @@ export async function encodeEnvelopes(
     }
   }
   return envelopes.map((members, at) => (changed.has(members) ? lineOf(members) : lines[at]!));
-}
-
-function lineOf(members: Members): string {
-  return `{${Array.from(members, ([name, text]) => `${JSON.stringify(name)}:${text}`).join(",")}}`;
 }

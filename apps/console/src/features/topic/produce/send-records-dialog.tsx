@@ -210,9 +210,10 @@ function MissingRecords({ run: { state, sent }, source: { search, count } }: { r
   );
 }
 
-/** There is none if the console changes the envelopes: it routes them, removes headers or encodes with a schema. */
+/** There is none if the console changes the envelopes: their destination, their headers or their encoding. */
 function EquivalentCommand({ form: { plan, search, target }, draft }: { form: SendForm; draft: EnvelopeDraft | null }) {
   if (plan.isReplay || !plan.keepsErrorHeaders || draft?.hasSchemas === true) return null;
+  if (draft?.parsed.ok === true && draft.parsed.hasNewKeys) return null;
   const topic = target ?? "TOPIC";
   if (draft === null) return <CommandLine command={resendCommand(search, topic)} />;
   return (
