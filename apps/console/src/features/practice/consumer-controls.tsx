@@ -33,7 +33,7 @@ export function ConsumerControls({ topic, consumers: group }: { topic: string; c
         Add consumer
       </ActionButton>
       {consumers.length === 0 && error === null && (
-        <span className="text-ink-2 max-sm:hidden">Consumers join a practice group, which ends with this tab.</span>
+        <span className="text-ink-2 max-sm:hidden">Consumers join a practice group until you close the console.</span>
       )}
       {consumers.map((consumer) => (
         <div

@@ -90,7 +90,8 @@ export function ConfirmAclsDialog({ acls, blocked = null, children, onClose }: C
     id: "acl.add",
     refresh: SECURITY_QUERIES,
     request: (http) => send<AclsReply>(http, request),
-    done: () => `Added ${plural(acls.length, "ACL")}`,
+    // Some may have existed already.
+    done: () => `Saved ${plural(acls.length, "ACL")}`,
     onDone: onClose,
     showsErrorInline: true,
   });
