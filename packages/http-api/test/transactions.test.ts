@@ -212,9 +212,12 @@ test("only a hanging transaction can be aborted in a single partition", async ()
   silent.add(3);
   expect((await send("POST", `${producers}/9/abort`)).status).toBe(503);
   silent.clear();
-  expect((await send("POST", `${producers}/9/abort?dry_run=1`)).json).toMatchObject({ first_offset: 1, dry_run: true });
+  const preview = (await send("POST", `${producers}/9/abort?dry_run=1`)).json;
+  expect(preview).toMatchObject({ first_offset: 1, dry_run: true });
+  const abortIf = (etag: unknown) => send("POST", `${producers}/9/abort`, undefined, { "if-match": String(etag) });
+  expect((await abortIf('"another"')).status).toBe(412);
   expect(markers).toEqual([]);
-  expect((await send("POST", `${producers}/9/abort`)).status).toBe(200);
+  expect((await abortIf(preview["etag"])).status).toBe(200);
   expect(markers).toMatchObject([{ producerId: 9, coordinatorEpoch: 0, transactionResult: false }]);
   expect((await send("POST", `${producers}/9/abort`)).status).toBe(409);
 });

@@ -106,6 +106,7 @@ export const ReassignmentEffect = Type.Object({
   replicas: Type.Integer({ description: "number of replicas to copy" }),
   brokers: Type.Array(BrokerShare),
   risks: Type.Array(ReassignmentRisk),
+  etag: Type.Optional(Type.String({ description: "in a dry run, for If-Match" })),
 });
 export type ReassignmentEffect = Static<typeof ReassignmentEffect>;
 

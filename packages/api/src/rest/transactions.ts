@@ -115,6 +115,7 @@ export const AbortHangingReply = Type.Object({
   first_offset: OffsetSchema,
   dry_run: Type.Boolean(),
   verdict: Type.String({ description: "one-sentence summary of the effect" }),
+  etag: AbortTransactionReply.properties.etag,
 });
 export type AbortHangingReply = Static<typeof AbortHangingReply>;
 

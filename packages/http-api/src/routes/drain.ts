@@ -6,10 +6,12 @@ import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
+import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
+import { checkPlan, withPlanTag } from "./plan-condition.ts";
 import { resize } from "./process-control.ts";
 import { bodies, DryRunQuery, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
@@ -26,12 +28,17 @@ export function drainRoutes(routes: RouteList, context: HttpContext): void {
     operationId: "drainBroker",
     summary: "Move all replicas off a broker, and keep new ones away from it",
     description: "The broker may be down. Repeat the request to change the throttle, or if the drain is stalled.",
+    headers: IfMatchHeaders,
     querystring: DryRunQuery,
     body: bodies({ "application/json": DrainBody }),
-    response: replies({ 200: ReassignmentPlan }, [400, 409, 415, ...ERRORS]),
+    response: replies({ 200: ReassignmentPlan }, [400, 409, 412, 415, ...ERRORS]),
     async handler(request) {
       const body = await readJson(request.raw, DrainBody, { idleMs: context.limits.bufferedBodyIdleMs });
-      return drainsOf(request)[request.query.dry_run === true ? "plan" : "start"](request.params.id, body);
+      const drains = drainsOf(request);
+      const plan = () => drains.plan(request.params.id, body);
+      if (request.query.dry_run === true) return withPlanTag(await plan());
+      await checkPlan(request, plan);
+      return drains.start(request.params.id, body);
     },
   });
 

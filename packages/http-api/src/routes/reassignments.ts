@@ -18,6 +18,7 @@ import type { HttpContext } from "../options.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
+import { checkPlan, withPlanTag } from "./plan-condition.ts";
 import { bodies, DryRunQuery, PartitionParams, replies } from "./schemas.ts";
 import type { RouteList } from "./route-list.ts";
 
@@ -38,14 +39,17 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
       "With dry_run=1, the response is a plan: the moves, the bytes to copy, each broker's load before and " +
       "after, and the risks. The plan can be sent back as the body, and Kafka's tools accept it as a " +
       "reassignment file.",
+    headers: IfMatchHeaders,
     querystring: DryRunQuery,
     body: bodies({ "application/json": ReassignBody }),
-    response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 415, 422, 503, 504]),
+    response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 412, 415, 422, 503, 504]),
     async handler(request, reply) {
       const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.bufferedBodyIdleMs });
       reply.header("cache-control", "no-store");
-      if (request.query.dry_run === true) return reply.send(await request.services.reassignments.plan(body));
-      const plan = await request.services.reassignments.start(body, request.admin);
+      const { reassignments } = request.services;
+      if (request.query.dry_run === true) return reply.send(withPlanTag(await reassignments.plan(body)));
+      await checkPlan(request, () => reassignments.plan(body));
+      const plan = await reassignments.start(body, request.admin);
       if (plan.partitions.length > 0) reply.code(202).header("location", "/v1/reassignments");
       return reply.send(plan);
     },
@@ -67,11 +71,16 @@ export function reassignmentRoutes(routes: RouteList, context: HttpContext): voi
     options: { config: { deletesNoData: true } },
     permission: onCluster("ALTER"),
     summary: "Cancel reassignments; partitions keep their original replicas",
-    querystring: querySchema({ ...ScopeQuery.properties, force: ReassignBody.properties.force }),
-    response: replies({ 200: CancelledReassignments }, [404, 409, 422, 503, 504]),
+    querystring: querySchema({
+      ...ScopeQuery.properties,
+      force: ReassignBody.properties.force,
+      max_partitions: Type.Integer({ minimum: 0, description: "412 if it would cancel more" }),
+    }),
+    response: replies({ 200: CancelledReassignments }, [404, 409, 412, 422, 503, 504]),
     async handler(request) {
       await scopeOf(request.engine, request.query);
-      return request.services.reassignments.cancel(request.query, request.admin);
+      const { max_partitions: partitionsMax = Infinity, ...scope } = request.query;
+      return request.services.reassignments.cancel({ ...scope, partitionsMax }, request.admin);
     },
   });
 

@@ -160,17 +160,25 @@ export function transactionRoutes(routes: RouteList): void {
     // A transaction whose id is hidden from the caller would look like a hanging one.
     options: { config: { runsAsNode: true } },
     params: ProducerParams,
+    headers: IfMatchHeaders,
     querystring: DryRunQuery,
-    response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),
+    response: replies({ 200: AbortHangingReply }, [404, 409, 412, 422, 503]),
     async handler(request) {
       const { engine, admin } = request;
       const { topic: name, partition, producer: producerId } = request.params;
       const topic = await findTopic(engine, name);
       const dryRun = request.query.dry_run === true;
-      const reply = await abortHanging(admin, { topic, partition }, { producerId, dryRun });
+      const abort = (isDryRun: boolean) => abortHanging(admin, { topic, partition }, { producerId, dryRun: isDryRun });
+      if (dryRun || request.headers["if-match"] !== undefined) {
+        const found = await abort(true);
+        const etag = tagOf([topic.topicId, found.producer_epoch, found.first_offset]);
+        checkIfMatch(request, etag, `the open writes of producer ${producerId}`);
+        if (dryRun) return { ...found, etag };
+      }
+      const reply = await abort(false);
       const field = `transaction of producer ${producerId} in partition ${partition}`;
       const change = { of: "topic", name, field, before: "open", after: "aborted" };
-      if (!dryRun) engine.noteAction("abort-transaction", [change]);
+      engine.noteAction("abort-transaction", [change]);
       return reply;
     },
   });

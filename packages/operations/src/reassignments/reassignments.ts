@@ -2,9 +2,9 @@
  * Plans, starts, monitors and cancels reassignments. The controller carries them out, driven by standard Kafka
  * requests.
  */
-import { kafkaProblem, rejectAs, throwProblem, withSideEffects } from "@vitrine/api";
+import { kafkaProblem, rejectAs, rejectRequest, throwProblem, withSideEffects } from "@vitrine/api";
 import type { CancelledReassignments, ReassignBody, ReassignmentPlan, OngoingReassignments } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
+import { counted, partitionKey } from "@vitrine/core";
 import { type Admin, type Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
 import { withIntendedReplication } from "./intended-replication.ts";
@@ -16,6 +16,15 @@ import { ReplicationThrottle } from "./replication-throttle.ts";
 
 /** The controller's limit per request. */
 export const PARTITIONS_MAX = 10_000;
+
+interface Cancellation {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly leaving?: number;
+  readonly force?: boolean;
+  /** Nothing is cancelled if more moves are selected, as when someone has started another. */
+  readonly partitionsMax?: number;
+}
 
 export class Reassignments {
   readonly #admin: Admin;
@@ -63,7 +72,7 @@ export class Reassignments {
 
   /** Restores the original replicas: of one partition, one topic, those that leave a broker, or all. */
   async cancel(
-    { topic, partition, leaving, force }: { topic?: string; partition?: number; leaving?: number; force?: boolean },
+    { topic, partition, leaving, force, partitionsMax = Infinity }: Cancellation,
     caller: Admin,
     afterCheck?: () => Promise<void>,
   ): Promise<CancelledReassignments> {
@@ -74,6 +83,14 @@ export class Reassignments {
         (partition === undefined || move.partition === partition) &&
         (leaving === undefined || move.removing.includes(leaving)),
     );
+    if (chosen.length > partitionsMax)
+      rejectRequest({
+        status: 412,
+        slug: "precondition-failed",
+        title: "Precondition failed",
+        detail: `${counted(chosen.length, "reassignment")} would be cancelled, but at most ${partitionsMax} may be`,
+        hint: "check the reassignments in progress, and try again",
+      });
     const goal = await readGoal(this.#admin.engine, { partitions: [] }, inProgress);
     const keys = new Set(chosen.map((move) => partitionKey(move.topic, move.partition)));
     const originals = goal.partitions.map((one) => [partitionKey(one.topic, one.partition), one.original] as const);

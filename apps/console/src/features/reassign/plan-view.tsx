@@ -50,10 +50,12 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
 
 /** The confirmation that a plan needs if it endangers records or writes. It does not carry over to another plan. */
 export function useForce(plan: ReassignmentPlan | undefined) {
-  const [accepted, setAccepted] = useState<ReassignmentPlan>();
+  const [accepted, setAccepted] = useState<string>();
+  // A poll that only changes sizes keeps the acceptance. Other moves or risks need a new one.
+  const identity = JSON.stringify([plan?.effect.etag, plan?.partitions.map(({ replicas }) => replicas)]);
   const isNeeded = plan?.effect.risks.some(({ fix }) => fix !== undefined) === true;
-  const force = isNeeded && accepted === plan;
-  const onChange = (isOn: boolean) => setAccepted(isOn ? plan : undefined);
+  const force = isNeeded && accepted === identity;
+  const onChange = (isOn: boolean) => setAccepted(isOn ? identity : undefined);
   return {
     body: force ? { force } : {},
     obstacle: isNeeded && !force ? "Remove or accept the risks first." : null,
@@ -95,7 +97,7 @@ const columns: readonly Column<PlannedPartition>[] = [
   },
 ];
 
-export function PlanError({ error, onFewer }: { error: Error; onFewer: () => void }) {
+export function PlanError({ error, onFewer }: { error: unknown; onFewer: () => void }) {
   const { title, text } = explain(error);
   const isTooFew = error instanceof ProblemError && error.problem.kafka_error === "INVALID_REPLICATION_FACTOR";
   const detail = isTooFew && error instanceof ProblemError ? `${error.problem.detail}.` : text;

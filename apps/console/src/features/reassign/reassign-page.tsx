@@ -1,4 +1,4 @@
-import { useQuery } from "@tanstack/react-query";
+import type { ReassignBody, ReassignmentPlan } from "@vitrine/api";
 import { LoaderCircle } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
@@ -9,6 +9,7 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useAction } from "../../rest/use-action.ts";
 import { Page } from "../../shell/page.tsx";
+import { ActionNotices } from "../../ui/action-notices.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -18,6 +19,7 @@ import { ElectLeadersDialog } from "./elect-leaders-dialog.tsx";
 import { checkGoal, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
 import { GoalFields } from "./goal-fields.tsx";
 import { ClusterLeaderImbalance } from "./leader-imbalance.tsx";
+import { asPlanned, PLAN_INTERVAL_MS } from "./plan-condition.ts";
 import { PlanError, PlanView, useForce } from "./plan-view.tsx";
 import { ReassignmentProgress, useReassignments } from "./reassignment-progress.tsx";
 
@@ -33,31 +35,31 @@ export function ReassignPage() {
   const isReady = Object.keys(errors).every((field) => field === "throttle");
   const body = isReady ? goalBody(form) : null;
   const denial = useDenial(ADMINISTRATOR);
-  const plan = useQuery({
-    // Each completed reassignment changes the plan.
-    queryKey: ["reassignment-plan", body, moving],
-    enabled: body !== null && denial === null,
-    queryFn: () => http.reassign(body ?? {}, { dryRun: true }),
-    staleTime: 0,
-    placeholderData: (before) => before,
-  });
-  const shown = plan.isError || body === null ? undefined : plan.data;
   const throttle = throttleOf(form.throttle);
-  const force = useForce(shown);
-  const options = { ...(throttle !== null && { throttle }), ...force.body };
   const start = useAction({
     id: "reassignment.start",
     refresh: ["reassignments"],
+    preview: {
+      // Each completed reassignment changes the plan.
+      key: body === null || denial !== null ? null : [body, moving],
+      read: () => http.reassign(body ?? {}, { dryRun: true }),
+      intervalMs: PLAN_INTERVAL_MS,
+    },
     // Submits the displayed plan rather than the goal, so that the server cannot execute a different one.
-    request: (http) =>
-      http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...options }, { dryRun: false }),
+    request: (http, plan, options: ReassignBody) =>
+      http.json<ReassignmentPlan>("POST", "/reassignments", {
+        json: { version: 1, partitions: plan.partitions, ...options },
+        ...asPlanned(plan),
+      }),
     done: ({ partitions }) => `Reassigning ${countOwn(partitions, "partition")}`,
-    onDone: () => void plan.refetch(),
   });
+  const { preview: shown, previewError } = start;
+  const force = useForce(shown);
+  const options = { ...(throttle !== null && { throttle }), ...force.body };
   const reason =
     info !== null && !info.quorum.has
       ? "No controller quorum: partitions cannot be reassigned until a majority is back."
-      : shown === undefined || plan.isPlaceholderData
+      : shown === undefined
         ? "There is no plan yet."
         : shown.partitions.length === 0
           ? "No partitions would move."
@@ -75,8 +77,8 @@ export function ReassignPage() {
         <div className="flex flex-col gap-5">
           <GoalFields form={form} errors={errors} onChange={change} />
           {denial !== null && <Notice tone="quiet">You cannot plan or start a reassignment. {denial}</Notice>}
-          {plan.isError && body !== null && <PlanError error={plan.error} onFewer={() => change({ fewer: "1" })} />}
-          {plan.isLoading && (
+          {previewError !== null && <PlanError error={previewError} onFewer={() => change({ fewer: "1" })} />}
+          {body !== null && denial === null && shown === undefined && previewError === null && (
             <p className="flex items-center gap-2 text-sm text-ink-2">
               <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
               Computing the plan.
@@ -84,12 +86,13 @@ export function ReassignPage() {
           )}
           {shown !== undefined && <PlanView plan={shown} />}
           {force.checkbox}
+          <ActionNotices action={{ ...start, previewError: null }} />
           <div className="flex justify-end">
             <Button
               mutates
               tone="primary"
               disabledReason={reason}
-              onClick={() => start.run()}
+              onClick={() => start.run(options)}
               requires={ADMINISTRATOR}
               data-testid="reassign-start"
             >

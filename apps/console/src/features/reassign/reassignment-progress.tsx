@@ -1,4 +1,4 @@
-import type { BrokerDrain, PartitionReassignment, OngoingReassignments } from "@vitrine/api";
+import type { BrokerDrain, CancelledReassignments, PartitionReassignment, OngoingReassignments } from "@vitrine/api";
 import { countedWithInternal } from "@vitrine/core";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
@@ -34,7 +34,11 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
   const cancel = useAction({
     refresh: ["reassignments"],
     id: "reassignment.cancel",
-    request: (http, _, force: boolean) => http.cancelReassignments(force ? { force } : {}),
+    // The limit protects a move that someone else has just started, also from "Remove throttle".
+    request: (http, _, force: boolean) =>
+      http.json<CancelledReassignments>("DELETE", "/reassignments", {
+        query: { max_partitions: data?.partitions, ...(force && { force }) },
+      }),
     remedy: offerForce,
     done: ({ cancelled }) =>
       cancelled.length === 0 ? "Throttle removed" : `Cancelled the reassignment of ${countOwn(cancelled, "partition")}`,

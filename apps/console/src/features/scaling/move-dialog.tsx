@@ -1,5 +1,4 @@
 import { type BrokerDrain, CREDENTIALS_WARNING, type DrainBody, type ReassignmentPlan } from "@vitrine/api";
-import { useQuery } from "@tanstack/react-query";
 import type { HttpClient } from "@vitrine/live-client";
 import { useState } from "react";
 import { toast } from "sonner";
@@ -14,6 +13,7 @@ import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { checkGoal, describeThrottle, goalOf, throttleOf } from "../reassign/goal.ts";
+import { asPlanned, PLAN_INTERVAL_MS } from "../reassign/plan-condition.ts";
 import { PlanError, PlanView, useForce } from "../reassign/plan-view.tsx";
 import { countOwn } from "../topics/hidden-topics.ts";
 
@@ -31,37 +31,40 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
   const throttleError = checkGoal(goalOf({ throttle: throttleText })).throttle;
   // An empty field lifts the throttle of this drain, but not that of other moves.
   const json = { fewer_replicas: fewer, ...((throttle !== null || drain.state === "draining") && { throttle }) };
-  const plan = useQuery({
-    queryKey: ["move-plan", broker, removes, fewer],
-    async queryFn() {
-      if (!removes) return http.reassign({ spread: true }, { dryRun: true });
-      await http.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN });
-      return http.json<ReassignmentPlan>("PUT", `/brokers/${broker}/drain`, { query: DRY_RUN, json });
-    },
-    gcTime: 0,
-  });
-  const partitions = plan.data?.partitions ?? [];
-  const force = useForce(plan.data);
-  const body = { ...json, ...force.body };
+  const drainPath = `/brokers/${broker}/drain`;
   const start = useAction({
     refresh: ["reassignments"],
     id: "broker.move",
-    request: async (http) => {
-      const plan = await (removes
-        ? http.json<ReassignmentPlan>("PUT", `/brokers/${broker}/drain`, { json: body })
-        : http.reassign({ partitions, ...body }, { dryRun: false }));
+    preview: {
+      key: [broker, removes, fewer],
+      async read() {
+        if (!removes) return http.reassign({ spread: true }, { dryRun: true });
+        await http.text("DELETE", `/brokers/${broker}`, { query: DRY_RUN });
+        return http.json<ReassignmentPlan>("PUT", drainPath, { query: DRY_RUN, json: { fewer_replicas: fewer } });
+      },
+      intervalMs: PLAN_INTERVAL_MS,
+    },
+    request: async (http, plan, body: DrainBody) => {
+      const { partitions } = plan;
+      const started = await (removes
+        ? http.json<ReassignmentPlan>("PUT", drainPath, { json: body, ...asPlanned(plan) })
+        : http.json<ReassignmentPlan>("POST", "/reassignments", { json: { partitions, ...body }, ...asPlanned(plan) }));
       void follow(broker, removes ? () => removeIfDrained(http, broker, body) : () => electIfMoved(http));
-      return plan;
+      return started;
     },
     done: (started) =>
       removes ? `Draining broker ${broker}` : `Reassigning ${countOwn(started.partitions, "partition")}`,
     onDone: onClose,
     showsErrorInline: true,
   });
+  const { preview: plan, previewError } = start;
+  const partitions = plan?.partitions ?? [];
+  const force = useForce(plan);
+  const body = { ...json, ...force.body };
   const flags =
     `${throttle === null ? "" : ` --throttle ${throttle}`}${fewer ? " --fewer-replicas" : ""}` +
     (body.force ? " --force" : "");
-  const isEmpty = !plan.isSuccess || (!removes && partitions.length === 0);
+  const isEmpty = plan === undefined || (!removes && partitions.length === 0);
   return (
     <FormDialog
       title={removes ? `Drain and remove broker ${broker}` : `Give broker ${broker} its share`}
@@ -69,8 +72,8 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
       width="wide"
       testId="move-dialog"
       onClose={onClose}
-      action={start}
-      onSubmit={start.run}
+      action={{ ...start, previewError: null }}
+      onSubmit={() => start.run(body)}
       submit={{
         children: removes ? "Drain and remove" : `Move ${countOwn(partitions, "partition")}`,
         requires: ADMINISTRATOR,
@@ -86,9 +89,9 @@ export function MoveDialog({ drain, removes, onClose }: { drain: BrokerDrain; re
         onValue={setThrottleText}
         placeholder="10 MB"
       />
-      {plan.isPending && <p className="text-ink-2">Computing the plan.</p>}
-      {plan.isError && <PlanError error={plan.error} onFewer={() => setFewer(true)} />}
-      {plan.isSuccess && <PlanView plan={plan.data} />}
+      {plan === undefined && previewError === null && <p className="text-ink-2">Computing the plan.</p>}
+      {previewError !== null && <PlanError error={previewError} onFewer={() => setFewer(true)} />}
+      {plan !== undefined && <PlanView plan={plan} />}
       {force.checkbox}
       {removes && keepsFiles && <Notice tone="warn">{CREDENTIALS_WARNING}</Notice>}
       <CommandLine command={`npx vitrine brokers ${removes ? `remove ${broker}` : "balance --execute"}${flags}`} />

@@ -9,7 +9,7 @@ export type AbortTarget =
   | { readonly kind: "transaction"; readonly id: string }
   | { readonly kind: "hanging"; readonly topic: string; readonly partition: number; readonly producer: number };
 
-type AbortReply = (AbortTransactionReply | AbortHangingReply) & { readonly etag?: string };
+type AbortReply = AbortTransactionReply | AbortHangingReply;
 
 /** Confirms aborting a transaction, and shows the impact that the server reports. */
 export function AbortDialog({ what, onClose }: { what: AbortTarget; onClose: () => void }) {
