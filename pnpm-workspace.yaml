@@ -34,6 +34,8 @@ catalog:
   "@tanstack/react-router": 1.172.2
   "@tanstack/react-table": 9.3.8
   "@tanstack/react-virtual": 3.15.8
+  "@testing-library/dom": 10.4.2
+  "@testing-library/react": 16.3.3
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
   "@types/compression": 1.8.1
@@ -59,6 +61,7 @@ catalog:
   fast-check: 5.0.1
   fastify: 5.12.10
   gifenc: 1.0.3
+  happy-dom: 21.1.2
   hdr-histogram-js: 3.0.1
   hyparquet: 1.35.6
   hyparquet-writer: 0.17.0
@@ -86,6 +89,7 @@ catalog:
   re2js: 2.14.0
   react: 19.3.1
   react-dom: 19.3.1
+  react-is: 19.3.1
   recharts: 3.11.3
   reflect-metadata: 0.2.2
   rolldown: 1.6.0

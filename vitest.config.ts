@@ -14,8 +14,10 @@ const TEST_FILES = [
   "apps/**/*.test.ts",
   "e2e/{bench,faults,fixtures,references,tools}/**/*.test.ts",
 ];
+/** They have JSX. They share one window, because React and Radix look for it only when they are first imported. */
+const CONSOLE_FILES = ["apps/console/**/*.test.ts"];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
-const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/storage/src/sqlite/recovery/open-directory.test.ts"];
+const TRANSFORMED_FILES = ["packages/storage/src/sqlite/recovery/open-directory.test.ts"];
 /** In a shared thread, `vi.getTimerCount()` also counts a timer that is set when an earlier file's socket closes. */
 const TIMER_COUNTING_FILES = [
   "packages/kafka-client/src/retry.test.ts",
@@ -39,13 +41,25 @@ const ISOLATED_FILES = [
 /** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };
 
+/** A link or a form that leaves the page fetches nothing. */
+const happyDOM = {
+  url: "http://console.test/",
+  settings: { navigation: { disableMainFrameNavigation: true, disableChildPageNavigation: true } },
+};
+
 /** Unit and property tests, which need no cluster process. `e2e/tools/runner/tiers.ts` assigns their tiers. */
 export default defineConfig({
   test: {
     projects: [
-      { name: "shared", include: TEST_FILES, exclude: [...TRANSFORMED_FILES, ...ISOLATED_FILES], experimental },
+      {
+        name: "shared",
+        include: TEST_FILES,
+        exclude: [...CONSOLE_FILES, ...TRANSFORMED_FILES, ...ISOLATED_FILES],
+        experimental,
+      },
       { name: "isolated", include: ISOLATED_FILES, isolate: true, experimental },
       { name: "transformed", include: TRANSFORMED_FILES },
+      { name: "console", include: CONSOLE_FILES, environment: "happy-dom", environmentOptions: { happyDOM } },
     ].map((test) => ({ extends: true, test })),
     exclude: ["**/node_modules/**", "**/dist/**"],
     runner: "./e2e/tools/runner/unit-runner.ts",

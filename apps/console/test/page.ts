@@ -11,10 +11,10 @@ import {
   RouterProvider,
   useMatches,
 } from "@tanstack/react-router";
+import { act, cleanup, type EventType, fireEvent, render, screen, within } from "@testing-library/react";
 import { httpProblem, type LiveEvent, type Row, type SessionUser, type SnapFrame } from "@vitrine/api";
-import { Dialog, DropdownMenu, Portal } from "radix-ui";
+import { DropdownMenu } from "radix-ui";
 import {
-  act,
   type ComponentProps,
   createElement as h,
   Fragment,
@@ -23,7 +23,6 @@ import {
   Suspense,
   useSyncExternalStore,
 } from "react";
-import { createRoot } from "react-dom/client";
 import { toast } from "sonner";
 import { onTestFinished, vi } from "vitest";
 import { allowsOf } from "../src/access/evaluate.ts";
@@ -37,9 +36,9 @@ import { defaultPreferences, setPreferences } from "../src/prefs/preferences.ts"
 import { queryClient } from "../src/rest/query-client.ts";
 import * as menus from "../src/ui/action-menu.tsx";
 import * as hints from "../src/ui/hint.tsx";
-import * as modals from "../src/ui/modal-content.tsx";
 import { nonEmptyStrings, parseSearch, stringifySearch } from "../src/url/search.ts";
-import { linesOf, TestDocument, TestElement, textOf } from "./dom.ts";
+import { fixElementSizes } from "./layout.ts";
+import { linesOf, textOf } from "./text.ts";
 
 /** 12:00:00 UTC. */
 export const NOW = Date.UTC(2026, 5, 15, 12);
@@ -108,7 +107,6 @@ async function closePage(): Promise<void> {
 export class ShownPage {
   /** The requests so far, as `METHOD /path?query`, each with its parsed body if it has one. */
   readonly requests: (readonly [request: string, body?: unknown])[] = [];
-  readonly document = new TestDocument();
   /** What was last copied. */
   clipboard = "";
   /** The headers of the last request that was not a GET. */
@@ -119,7 +117,7 @@ export class ShownPage {
   readonly #earlierToasts = new Set(toast.getHistory());
   readonly #changes = new EventTarget();
   readonly #router;
-  readonly #root;
+  readonly #rendered;
   #element: ReactNode;
   #commits = 0;
 
@@ -128,7 +126,7 @@ export class ShownPage {
     this.#responses = new Map(Object.entries(setup.http ?? {}));
     this.#views = new Map(Object.entries(setup.views ?? {}));
     this.#stubBrowser();
-    renderOverlaysInPlace();
+    keepMenusOpen();
     this.#connect(setup);
     const top = createRootRoute();
     const cluster = createRoute({
@@ -142,12 +140,12 @@ export class ShownPage {
       routeTree: top.addChildren([cluster.addChildren(pages)]),
       history: createMemoryHistory({ initialEntries: [`${CLUSTER_PATH}${url}`] }),
       isServer: false,
-      origin: "http://console.test",
+      origin: location.origin,
       disableGlobalCatchBoundary: true,
       parseSearch,
       stringifySearch,
     });
-    this.#root = createRoot(this.document.body as unknown as Element);
+    this.#rendered = render(null);
   }
 
   /** The address under `/c/:id`. */
@@ -170,8 +168,8 @@ export class ShownPage {
     return this.#matches(name).length > 0;
   }
 
-  find(name?: string): TestElement {
-    const [found] = name === undefined ? [this.document.body] : this.#matches(name);
+  find(name?: string): HTMLElement {
+    const [found] = name === undefined ? [document.body] : this.#matches(name);
     if (found === undefined) throw new Error(`The page has no "${name}". It reads: ${this.text()}`);
     return found;
   }
@@ -189,32 +187,35 @@ export class ShownPage {
     return this.all(testId).map(textOf);
   }
 
-  all(testId: string | RegExp): TestElement[] {
-    const passes = (id: string) => (typeof testId === "string" ? id === testId : testId.test(id));
-    return this.document.body.all((element) => passes(element.getAttribute("data-testid") ?? ""));
+  all(testId: string | RegExp): HTMLElement[] {
+    return screen.queryAllByTestId(testId);
+  }
+
+  /** For what has no role or name, such as the bars of a drawing: the descendants that match a CSS selector. */
+  select(selector: string, name?: string): HTMLElement[] {
+    return [...this.find(name).querySelectorAll<HTMLElement>(selector)];
   }
 
   /** The header and the rows of a table, with ` | ` between the cells. */
   table(name?: string): string[] {
-    const rows = this.find(name).all((row) => row.tagName === "tr" || row.getAttribute("role") === "row");
-    return rows.map((row) => row.children.map(textOf).join(" | ").replace(/ +/g, " ").trim());
+    const rows = within(this.find(name)).queryAllByRole("row", { hidden: true });
+    return rows.map((row) => Array.from(row.children, textOf).join(" | ").replace(/ +/g, " ").trim());
   }
 
   /** The keys of a table's rows, from the top. */
-  keys(name: string): unknown[] {
-    return this.find(name)
-      .all(({ props }) => "data-row" in props)
-      .map(({ props }) => props["data-row"]);
+  keys(name: string): string[] {
+    return this.select("[data-row]", name).map((row) => row.dataset["row"]!);
   }
 
   /** Clicks each of these headers, and returns the columns whose cells are then not in the order that it announces. */
   async missorted(name: string, columns: readonly string[]): Promise<string[]> {
     const wrong: string[] = [];
     for (const column of columns) {
-      const cells = () => this.find(name).all(({ props }) => props["data-column"] === column);
-      await this.click(cells()[0]!.all(({ tagName }) => tagName === "button")[0]!);
+      const cells = () => this.select(`[data-column="${column}"]`, name);
+      await this.click(within(cells()[0]!).getAllByRole("button", { hidden: true })[0]!);
       const [header, ...texts] = [cells()[0]!, ...cells().slice(1).map(textOf)];
-      const sorted = header.props["aria-sort"] === "descending" ? texts.toSorted().toReversed() : texts.toSorted();
+      const isDescending = header.getAttribute("aria-sort") === "descending";
+      const sorted = isDescending ? texts.toSorted().toReversed() : texts.toSorted();
       if (new Set(texts).size < 2 || sorted.join() !== texts.join()) wrong.push(column);
     }
     return wrong;
@@ -223,8 +224,8 @@ export class ShownPage {
   /** The terms of the description lists, each with its values. */
   figures(name?: string): Record<string, string> {
     const entries: [string, string][] = [];
-    for (const item of this.find(name).all(({ tagName }) => tagName === "dt" || tagName === "dd"))
-      if (item.tagName === "dt") entries.push([textOf(item), ""]);
+    for (const item of this.select("dt, dd", name))
+      if (item.localName === "dt") entries.push([textOf(item), ""]);
       else entries.at(-1)![1] = `${entries.at(-1)![1]} ${textOf(item)}`.trim();
     return Object.fromEntries(entries);
   }
@@ -232,21 +233,21 @@ export class ShownPage {
   /** The links' addresses under `/c/:id`. */
   links(name?: string): string[] {
     const element = this.find(name);
-    return [element, ...element.all(() => true)]
-      .filter(({ tagName }) => tagName === "a")
-      .map((link) => decodeURIComponent(link.getAttribute("href") ?? "").replace(CLUSTER_PATH, ""));
+    const links = element.localName === "a" ? [element] : this.select("a", name);
+    return links.map((link) => decodeURIComponent(link.getAttribute("href") ?? "").replace(CLUSTER_PATH, ""));
   }
 
   /** The labels of a menu's items or of a select's options. */
   choices(name: string): string[] {
-    const isChoice = (item: TestElement) => item.tagName === "option" || item.getAttribute("role") === "menuitem";
-    return this.find(name).all(isChoice).map(textOf);
+    const list = this.find(name);
+    const role = list.localName === "select" ? "option" : "menuitem";
+    return within(list).queryAllByRole(role, { hidden: true }).map(textOf);
   }
 
   /** A field's value, or whether a box is checked. */
-  value(name: string): unknown {
-    const { props } = this.find(name);
-    return props["checked"] ?? props["value"];
+  value(name: string): string | boolean {
+    const { type, checked, value } = this.find(name) as HTMLInputElement;
+    return type === "checkbox" || type === "radio" ? checked : value;
   }
 
   /** Why a button or a menu item is disabled; null if it is not. */
@@ -255,41 +256,22 @@ export class ShownPage {
     return element.getAttribute("aria-disabled") === "true" ? element.getAttribute("aria-description") : null;
   }
 
-  async click(name: string | TestElement, details: object = {}): Promise<void> {
-    const target = typeof name === "string" ? this.find(name) : name;
-    const { type, checked, value, form } = target.props;
-    if (type === "checkbox" || type === "radio") {
-      await this.fire(target, "onChange", { ...details, target: { checked: !checked, value } });
-      return;
-    }
-    if (!(await this.fire(target, "onClick", { button: 0, ...details })) || type !== "submit") return;
-    const [named] = this.document.body.all((element) => form !== undefined && element.props["id"] === form);
-    await this.fire(named ?? target, "onSubmit");
+  async click(target: string | HTMLElement, details: MouseEventInit = {}): Promise<void> {
+    await this.fire(target, "click", details);
   }
 
   /** Types into a field, or chooses an option by its value. */
   async fill(name: string, value: string): Promise<void> {
-    await this.fire(this.find(name), "onChange", { target: { value } });
+    await this.fire(name, "change", { target: { value } });
   }
 
-  /** Bubbles an event through React's handlers. Returns whether its default action may follow. */
-  async fire(target: TestElement, handler: `on${string}`, details: object = {}): Promise<boolean> {
-    let isStopped = false;
-    const event = {
-      target,
-      nativeEvent: details,
-      defaultPrevented: false,
-      preventDefault: () => void (event.defaultPrevented = true),
-      stopPropagation: () => void (isStopped = true),
-      ...details,
-    };
-    await this.run(() => {
-      for (const currentTarget of target.path()) {
-        const handle = currentTarget.props[handler];
-        if (!isStopped && typeof handle === "function") handle(Object.assign(event, { currentTarget }));
-      }
-    });
-    return !event.defaultPrevented;
+  /** Dispatches an event, and runs what follows from it. It fails for a disabled control, which a user cannot use. */
+  async fire(target: string | HTMLElement, type: EventType, details: object = {}): Promise<void> {
+    const element = typeof target === "string" ? this.find(target) : target;
+    if (element.matches(":disabled")) throw new Error(`The ${type} event cannot reach ${element.outerHTML}.`);
+    // Outside an asynchronous `act`, React renders at once, as in a browser, before it resets a controlled field.
+    fireEvent[type](element, details);
+    await this.run(() => {});
   }
 
   /** Renders other props into the mounted page. */
@@ -302,7 +284,7 @@ export class ShownPage {
     );
     await this.run(() => {
       this.#changes.dispatchEvent(new Event("element"));
-      this.#root.render(h(QueryClientProvider, { client: queryClient }, routed));
+      this.#rendered.rerender(h(QueryClientProvider, { client: queryClient }, routed));
     });
   }
 
@@ -323,7 +305,7 @@ export class ShownPage {
     for (const [request, response] of Object.entries(responses)) this.#responses.set(request, response);
   }
 
-  /** Polls now. Without a browser at its import, the query library sets no intervals. */
+  /** Polls now, without the passing of time. */
   async poll(responses: Readonly<Record<string, unknown>> = {}): Promise<void> {
     this.respond(responses);
     await this.run(() => queryClient.refetchQueries({ type: "active" }));
@@ -349,7 +331,7 @@ export class ShownPage {
   }
 
   async close(): Promise<void> {
-    await act(async () => this.#root.unmount());
+    await act(async () => cleanup());
     queryClient.clear();
     notifyManager.setScheduler(defaultScheduler);
     for (const name of this.#watched) forgetView(name);
@@ -357,6 +339,11 @@ export class ShownPage {
     sessionStore.setState(sessionStore.getInitialState());
     pointInTimeStore.setState(pointInTimeStore.getInitialState());
     setPreferences(defaultPreferences);
+    // The window outlives the page.
+    localStorage.clear();
+    sessionStorage.clear();
+    history.replaceState(null, "", "/");
+    document.title = "";
     vi.restoreAllMocks().useRealTimers().unstubAllGlobals();
   }
 
@@ -365,53 +352,33 @@ export class ShownPage {
     return () => this.#changes.removeEventListener("element", onChange);
   };
 
-  #matches(name: string): TestElement[] {
+  /** A query by role and name would compute the styles of each candidate, which is too slow for every step. */
+  #matches(name: string): HTMLElement[] {
     const byId = this.all(name);
     if (byId.length > 0) return byId;
-    return this.document.body
-      .all(() => true)
-      .flatMap((element) => {
-        const { tagName, props } = element;
-        if (props["aria-label"] === name) return element;
-        if (!["a", "button", "label"].includes(tagName) || textOf(element) !== name) return [];
-        if (tagName !== "label") return element;
-        if (props["htmlFor"] === undefined) return element.all((field) => field.tagName === "input");
-        return this.document.body.all((field) => field.props["id"] === props["htmlFor"]);
-      });
+    const byText = screen.queryAllByText((_own, element) => textOf(element!) === name, { selector: "a, button" });
+    // A section or a dialog often has the same title as the list or the field in it.
+    return byText.length > 0 ? byText : screen.queryAllByLabelText(name, { selector: ":not([aria-labelledby])" });
   }
 
   #stubBrowser(): void {
     vi.useFakeTimers({
       now: NOW,
-      toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
+      toFake: [
+        "setTimeout",
+        "clearTimeout",
+        "setInterval",
+        "clearInterval",
+        "requestAnimationFrame",
+        "cancelAnimationFrame",
+        "Date",
+        "performance",
+      ],
     });
-    const listeners = new EventTarget();
-    const globals = {
-      IS_REACT_ACT_ENVIRONMENT: true,
-      window: globalThis,
-      self: globalThis,
-      document: this.document,
-      HTMLElement: TestElement,
-      HTMLIFrameElement: Map,
-      ResizeObserver: Observer,
-      IntersectionObserver: Observer,
-      localStorage: newStorage(),
-      sessionStorage: newStorage(),
-      navigator: { userAgent: "", platform: "", clipboard: { writeText: (text: string) => (this.clipboard = text) } },
-      addEventListener: listeners.addEventListener.bind(listeners),
-      removeEventListener: listeners.removeEventListener.bind(listeners),
-      dispatchEvent: listeners.dispatchEvent.bind(listeners),
-      matchMedia: () => Object.assign(new EventTarget(), { matches: false }),
-      innerWidth: 2_400,
-      innerHeight: 900,
-      location: new URL("http://console.test/"),
-      CSS: { escape: String },
-      scrollTo() {},
-      requestAnimationFrame: (draw: (ms: number) => void) => setTimeout(() => draw(Date.now() - NOW), 16),
-      cancelAnimationFrame: clearTimeout,
-      fetch: (url: string, init: RequestInit = {}) => this.#respond(new URL(url, "http://console.test"), init),
-    };
-    for (const [name, value] of Object.entries(globals)) vi.stubGlobal(name, value);
+    fixElementSizes();
+    vi.spyOn(navigator.clipboard, "writeText").mockImplementation(async (text) => void (this.clipboard = text));
+    vi.stubGlobal("IS_REACT_ACT_ENVIRONMENT", true);
+    vi.stubGlobal("fetch", (url: string, init: RequestInit = {}) => this.#respond(new URL(url, location.href), init));
   }
 
   #connect({ user, events: timeline = [] }: Setup): void {
@@ -473,47 +440,15 @@ function parseBody(text: string): unknown {
   }
 }
 
-/** Reports once that the element is on the screen. */
-class Observer {
-  readonly #report: (entries: object[]) => void;
-
-  constructor(report: (entries: object[]) => void) {
-    this.#report = report;
-  }
-
-  observe(target: TestElement): void {
-    this.#report([{ target, isIntersecting: true, contentRect: target.getBoundingClientRect() }]);
-  }
-
-  unobserve(): void {}
-  disconnect(): void {}
-}
-
-function newStorage() {
-  const items = new Map<string, string>();
-  return {
-    getItem: (key: string) => items.get(key) ?? null,
-    setItem: (key: string, value: string) => items.set(key, value),
-    removeItem: (key: string) => items.delete(key),
-  };
-}
-
-type Parent = { readonly children?: ReactNode };
-
-/** Radix needs layout and focus to open a dialog or a menu. Here they are plain elements; menus are always open. */
-function renderOverlaysInPlace(): void {
-  const replace = <Props>(component: object, render: (props: Props) => ReactNode) =>
-    vi.spyOn(component as { render: typeof render }, "render").mockImplementation(render);
-  replace(Portal.Root, ({ children }: Parent) => children);
-  replace(Dialog.Overlay, () => null);
+/** Tests read the items of every row's menu at once, so menus are plain elements and always open. Hints never open. */
+function keepMenusOpen(): void {
+  const replace = <Props>(component: object, renderPlain: (props: Props) => ReactNode) =>
+    vi.spyOn(component as { render: typeof renderPlain }, "render").mockImplementation(renderPlain);
   replace(DropdownMenu.Separator, () => null);
   replace(DropdownMenu.Item, ({ onSelect, ...item }: ComponentProps<typeof DropdownMenu.Item>) =>
-    h("button", { ...(item as object), role: "menuitem", onClick: onSelect as never }),
+    h("button", { ...(item as object), type: "button", role: "menuitem", onClick: onSelect as never }),
   );
   vi.spyOn(hints, "Hint").mockImplementation(({ children }) => h(Fragment, null, children));
-  vi.spyOn(modals, "ModalContent").mockImplementation((props) =>
-    h("div", { role: "dialog", "data-testid": (props as { "data-testid"?: string })["data-testid"] }, props.children),
-  );
   vi.spyOn(menus, "MenuContent").mockImplementation(({ children }) => h("div", { role: "menu" }, children));
   vi.spyOn(menus, "ActionMenu").mockImplementation(({ testId, children }) =>
     h("div", { role: "menu", "data-testid": testId }, children),

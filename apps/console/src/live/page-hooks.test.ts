@@ -1,4 +1,5 @@
 /** The hooks of `vitrine/react`. They are tested and type-checked with the console, which has React's renderer. */
+import { act, cleanup, renderHook } from "@testing-library/react";
 import {
   useGroups,
   useLatest,
@@ -8,8 +9,7 @@ import {
   useTable,
   useTopics,
 } from "@vitrine/live-client/react";
-import { act, createElement, StrictMode } from "react";
-import { createRoot } from "react-dom/client";
+import { createElement } from "react";
 import { renderToString } from "react-dom/server";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
@@ -18,13 +18,10 @@ type Cluster = Parameters<typeof useTopics>[0];
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "Date"] });
   vi.stubGlobal("IS_REACT_ACT_ENVIRONMENT", true);
-  // A component that renders nothing needs no more of the DOM than this.
-  vi.stubGlobal("window", { HTMLIFrameElement: Map });
 });
 
-const unmounts: (() => void)[] = [];
-afterEach(async () => {
-  for (const unmount of unmounts.splice(0)) await run(unmount);
+afterEach(() => {
+  cleanup();
   vi.unstubAllGlobals().useRealTimers();
 });
 
@@ -32,23 +29,9 @@ const run = (action: () => unknown) => act(async () => void action());
 const tick = (ms: number) => run(() => vi.advanceTimersByTime(ms));
 
 async function mount<Input, Result>(useHook: (input: Input) => Result, first: NoInfer<Input>) {
-  const root = createRoot({
-    nodeType: 1,
-    tagName: "div",
-    ownerDocument: null,
-    addEventListener() {},
-  } as unknown as Element);
-  let result: Result;
-  function Component({ input }: { readonly input: Input }) {
-    result = useHook(input);
-    return null;
-  }
-  const render = (input: Input) =>
-    run(() => root.render(createElement(StrictMode, null, createElement(Component, { input }))));
-  const unmount = () => root.unmount();
-  unmounts.push(unmount);
-  await render(first);
-  return { render, unmount, result: () => result };
+  const { rerender, unmount, result } = renderHook(useHook, { initialProps: first, reactStrictMode: true });
+  await run(() => {});
+  return { render: (input: Input) => run(() => rerender(input)), unmount, result: () => result.current };
 }
 
 function scriptedCluster() {

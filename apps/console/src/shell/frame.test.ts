@@ -1,3 +1,4 @@
+import { createEvent, fireEvent, within } from "@testing-library/react";
 import { createElement as h, Fragment, type ReactNode } from "react";
 import { expect, test, vi } from "vitest";
 import { ago, clusterView, problem, problemsView } from "../../test/fixtures.ts";
@@ -24,16 +25,14 @@ test("each entry of the sidebar counts the problems of its own pages, and names 
     problem("under-replicated", ["topic", "orders"]),
   );
   const page = await show(h(Nav), { views: { problems } });
-  const counts = page.all(/^nav-.*-problems$/).map(({ props }) => props["data-testid"]);
+  const counts = page.all(/^nav-.*-problems$/).map(({ dataset }) => dataset["testid"]);
   expect(counts).toEqual(["nav-overview-problems", "nav-topics-problems", "nav-groups-problems"]);
   expect(page.texts(/^nav-.*-problems$/)).toEqual(["3", "1", "2"]);
-  expect(page.find("nav-groups").all(({ props }) => props["title"] === "group-stalled of b")).toHaveLength(1);
+  expect(within(page.find("nav-groups")).getAllByTitle("group-stalled of b")).toHaveLength(1);
 });
 
 test("a lost connection is reported after a moment, with the age of the data", async () => {
   const page = await show(null, { views: { cluster: clusterView() } });
-  Object.assign(page.document.documentElement, { classList: { toggle() {} } });
-  Object.assign(page.document, { head: page.document.createElement("head") });
   await page.update(h(Fragment, null, h(TopBar, { onMenu() {}, onPalette() {} }), h(ConnectionBanner)));
   expect(page.text("data-age")).toBe("live");
   vi.mocked(connection).ageMs.mockReturnValue(12_000);
@@ -72,10 +71,8 @@ test("`g` and a key open a page if they follow each other, unless the shortcuts 
   const openPalette = () => palettes++;
   const { page } = await showHook(() => useShortcuts({ openPalette }));
   const press = (key: string, timeStamp: number, details = {}) => {
-    const event = Object.defineProperty(Object.assign(new Event("keydown"), { key, ...details }), "timeStamp", {
-      value: timeStamp,
-    });
-    return page.run(() => dispatchEvent(event));
+    const event = createEvent.keyDown(document.body, { key, ...details });
+    return page.run(() => fireEvent(document.body, Object.defineProperty(event, "timeStamp", { value: timeStamp })));
   };
   const urlAfter = async (key: string, startMs: number, delayMs: number, details = {}) => {
     await press("g", startMs);
@@ -98,7 +95,7 @@ test("a page whose script is missing reloads only after the gateway has returned
   await Page.preload();
   let reloads = 0;
   const page = await show(null, { http: { "GET /": {} } });
-  Object.assign(location, { reload: () => reloads++ });
+  vi.spyOn(location, "reload").mockImplementation(() => reloads++);
   await page.update(h(Page));
   const reconnect = async () => {
     for (const state of ["lost", "open"] as const) await page.run(() => publish({ link: { state } }));
@@ -117,7 +114,7 @@ test.each([
   ["rows is not iterable", "page-fault"],
 ])("the error %s inside a page shows %s", async (message, shown) => {
   const page = await show(null, { http: { "GET /": {} } });
-  Object.assign(location, { reload() {} });
+  vi.spyOn(location, "reload").mockImplementation(() => {});
   await page.update(h(PageError, { error: new TypeError(message), reset() {} }));
   expect(["page-absent", "page-fault"].filter((id) => page.has(id))).toEqual([shown]);
 });

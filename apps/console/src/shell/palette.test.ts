@@ -16,7 +16,7 @@ const http = {
   "GET /tokens": { data: [{ name: "deploy" }] },
 };
 const showPalette = (setup: Setup = {}) => show(h(Palette, { open: true, onClose() {} }), { views, http, ...setup });
-const press = (page: ShownPage, key: string) => page.fire(page.find("palette-input"), "onKeyDown", { key });
+const press = (page: ShownPage, key: string) => page.fire("palette-input", "keyDown", { key });
 
 test("each command and resource opens its own page", async () => {
   const page = await showPalette({ user: { ...alice(), super_user: true } });
@@ -72,7 +72,7 @@ test("the arrow keys stay within the results, and an empty result names what cou
   const selected: number[] = [];
   for (const key of ["Up", "Down", "Down", "Down", "Up"]) {
     await press(page, `Arrow${key}`);
-    selected.push(page.all("palette-option").findIndex(({ props }) => props["aria-selected"]));
+    selected.push(page.all("palette-option").findIndex((element) => element.getAttribute("aria-selected") === "true"));
   }
   expect(selected).toEqual([0, 1, 2, 2, 1]);
   await page.fill("palette-input", "produce to __consumer_offsets");

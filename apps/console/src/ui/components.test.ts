@@ -1,5 +1,5 @@
 import { createElement as h, useState } from "react";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ago } from "../../test/fixtures.ts";
 import { failure, NOW, show } from "../../test/page.ts";
 import { http } from "../rest/http.ts";
@@ -48,9 +48,8 @@ test("a range takes the state of its anchor, in the order shown, and skips rows 
   const pick = async (box: string, shiftKey = false) => {
     await page.click(box, { shiftKey });
     return page
-      .find("table")
-      .all(({ props }) => props["data-picked"] === true)
-      .map(({ props }) => props["data-row"])
+      .select("[data-picked=true]", "table")
+      .map(({ dataset }) => dataset["row"])
       .join(" ");
   };
   expect(await pick("t2-pick")).toBe("t2");
@@ -84,7 +83,7 @@ test("a chart's legend, tooltip and table agree on each series, and failures get
   const page = await show(h(TimeChart<"read" | "written">, props));
   expect(page.text()).toMatch(/^Rates read 3 written 6 /);
   expect(page.texts("chart-mark")).toEqual(["killed", "", "created"]);
-  await page.fire(page.find("chart-mark"), "onPointerMove", { clientX: 0 });
+  await page.fire("chart-mark", "pointerMove", { clientX: 0 });
   expect(page.text("chart-tooltip")).toBe("11:55:10.000 read 1 written 4");
   await page.update(h(TimeChart<"read" | "written">, { ...props, shownMs: ago(100) }));
   expect(page.text()).toMatch(/^Rates read 2 written – /);
@@ -108,7 +107,10 @@ test("a polled value survives a failure with its time, but not the loss of acces
     return PolledContent({ polled, testId: "stale", children: (count) => `Count ${count}` });
   }
   const page = await show(h(Polled), { http: { "GET /count": 4 } });
+  // A hidden tab does not poll, so the value gets old.
+  const visibility = vi.spyOn(document, "visibilityState", "get").mockReturnValue("hidden");
   await page.pass(9_000);
+  visibility.mockRestore();
   await page.poll({ "GET /count": new Promise(() => {}) });
   expect(page.lines()).toEqual(["Count 4"]);
   await page.pass(6_000);

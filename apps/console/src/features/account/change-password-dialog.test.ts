@@ -31,7 +31,7 @@ test("a change sends the current and the new password, once the new one is repea
   ]);
   await page.click("change-password-confirm");
   expect(page.writes).toEqual([["PUT /session/password", { current_password: "old", password: "new password" }]]);
-  expect(page.find("change-password-current").props["aria-invalid"]).toBe(true);
+  expect(page.find("change-password-current").getAttribute("aria-invalid")).toBe("true");
   expect(page.text()).toContain("The current password is wrong.");
 });
 
@@ -44,7 +44,7 @@ test("only a guest is offered the token sign-in, which sends the token in a head
   await page.run(() => sessionStore.setState({ control: false }));
   await page.click("guest-sign-in");
   await page.fill("Or paste the token that was printed at startup", " abc ");
-  await page.click(page.find("token-sign-in").all(({ props }) => props["type"] === "submit")[0]!);
+  await page.click(page.select("[type=submit]", "token-sign-in")[0]!);
   expect([page.writes, page.lastHeaders.get("authorization")]).toEqual([[["POST /tickets"]], "Bearer abc"]);
   expect(page.text("token-sign-in")).toContain("The token was not accepted (401).");
 });

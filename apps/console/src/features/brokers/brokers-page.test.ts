@@ -43,7 +43,7 @@ test("each card has its own node's load, without internal topics, and the headli
       ]),
     }),
   );
-  expect(page.all(/^(broker|controller)-\d$/).map((card) => card.props["aria-label"])).toEqual([
+  expect(page.all(/^(broker|controller)-\d$/).map((card) => card.getAttribute("aria-label"))).toEqual([
     "Broker 1",
     "Broker 2",
     "Broker 3",
@@ -69,7 +69,7 @@ test("each card has its own node's load, without internal topics, and the headli
   ]);
   expect(page.links("brokers-verdict")).toEqual(["/brokers/2", "/brokers/3", "/brokers/9"]);
   expect(page.text("brokers-verdict-detail")).toBe("2 of 3 brokers online, 2 dedicated controllers");
-  expect(page.find("brokers-verdict").props["data-level"]).toBe("critical");
+  expect(page.find("brokers-verdict").dataset["level"]).toBe("critical");
 });
 
 test("the recent events are the newest five about nodes", async () => {
@@ -115,9 +115,9 @@ test("a broker's page shows each of its figures under its own label", async () =
   });
   expect(page.texts("problem-title")).toEqual(["disk-low of 2"]);
   expect(page.lines("broker-2-write")[0]).toMatch(/^Mean write latency 32 ms longest stage: replication .*, 16 ms/);
-  const bars = page.find("broker-2-write").all(({ props }) => props["title"] !== undefined);
-  const inMs = (share: unknown) => (parseFloat(String(share)) * 32) / 100;
-  expect(bars.map(({ props, style }) => [props["title"], inMs(style["left"]), inMs(style["width"])])).toEqual([
+  const bars = page.select("[title]", "broker-2-write");
+  const inMs = (share: string) => (parseFloat(share) * 32) / 100;
+  expect(bars.map(({ title, style }) => [title, inMs(style.left), inMs(style.width)])).toEqual([
     ["request queue, 1.00 ms", 0, 1],
     ["waiting for the leader's disk, 2.00 ms", 1, 2],
     ["leader disk write, 3.00 ms", 3, 3],
@@ -152,9 +152,8 @@ test("a node's menu offers the actions that its state allows", async () => {
   expect(page.text("mixed-releases")).toMatch(/0\.4\.0.*0\.5\.0/);
   const enabled = (name: string) =>
     page
-      .find(`${name}-menu`)
-      .all(({ props }) => props["role"] === "menuitem" && !props["aria-disabled"])
-      .map(({ props }) => String(props["data-testid"]).slice(name.length + 1));
+      .select("[role=menuitem]:not([aria-disabled=true])", `${name}-menu`)
+      .map(({ dataset }) => dataset["testid"]!.slice(name.length + 1));
   expect(["broker-2", "broker-3", "controller-8", "controller-9"].map(enabled)).toEqual([
     ["stop", "freeze", "isolate", "restart", "config", "empty"],
     ["kill", "restart", "config", "empty"],
@@ -200,7 +199,7 @@ test("the dialog previews the chosen action on the chosen node, and sends it onc
     "audit-5 | 2 none | 25 | fails: no leader",
     "orders-4 | unchanged | | times out: an in-sync replica is down",
   ]);
-  expect(page.text("curl")).toBe('curl -X POST -H "Authorization: Bearer $T" http://127.0.0.1:8080/brokers/2/stop');
+  expect(page.text("curl")).toBe('curl -X POST -H "Authorization: Bearer $T" http://console.test/brokers/2/stop');
   await page.fill("process-typed", "1");
   expect(page.disabledReason("process-confirm")).toBe("Type 2 to confirm.");
   await page.fill("process-typed", "2");

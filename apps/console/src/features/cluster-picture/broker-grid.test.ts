@@ -62,8 +62,8 @@ test("producers share their topics' rates, groups have their lag, and nothing fl
     "mail lag 250 23.0/s",
     "billing lag 901 keeping up",
   ]);
-  const wires = page.find().all(({ props }) => "data-wire" in props);
-  expect(Object.fromEntries(wires.map(({ props }) => [props["data-wire"], props["data-rate"]]))).toEqual({
+  const wires = page.select("[data-wire]");
+  expect(Object.fromEntries(wires.map(({ dataset }) => [dataset["wire"], Number(dataset["rate"])]))).toEqual({
     "producers:producer:web>topic:orders": 20,
     "producers:producer:web>topic:audit": 6,
     "producers:producer:shop>topic:orders": 60,
@@ -71,10 +71,7 @@ test("producers share their topics' rates, groups have their lag, and nothing fl
     "topic:audit>consumers:queue:mail": 23,
     "topic:orders>consumers:group:billing": 21,
   });
-  const speeds = page
-    .find()
-    .all(({ props }) => "data-px-per-second" in props)
-    .map(({ props }) => Number(props["data-px-per-second"]));
+  const speeds = page.select("[data-px-per-second]").map(({ dataset }) => Number(dataset["pxPerSecond"]));
   // One dot for 10 records, and 14 pixels from dot to dot.
   expect(speeds.map((speed) => Math.round((speed / 14) * 10))).toEqual([20, 6, 60, 23, 21]);
 });
@@ -84,13 +81,13 @@ test("a large cluster draws its offline brokers and busiest topics, and counts t
   const topics = topicsView(topic("orders", 9), ...[1, 2, 3, 4, 5, 6, 7].map((n) => topic(`t${n}`, n)));
   const unnamed = { ...flow, missing: [{ kind: "producer", reason: "unsupported", message: "" } as const] };
   const page = await showPicture({ cluster: clusterView(nodes), topics }, unnamed);
-  expect(page.all(/^picture-broker-/).map(({ props }) => props["aria-label"])).toEqual(
+  expect(page.all(/^picture-broker-/).map((element) => element.getAttribute("aria-label"))).toEqual(
     [1, 2, 3, 4, 5, 6, 7, 8, 11].map((id) => `Broker ${id}`),
   );
   expect([page.text("picture-topic-"), page.has("2 more brokers")]).toEqual(["2 more topics 203/s", true]);
   expect(page.texts(/^picture-producers-/)).toEqual(["All producers 114 records/s"]);
-  const bars = page.find("picture-broker-3").all(({ props }) => "data-set" in props);
-  expect(bars.map(({ props }) => [props["data-set"], props["data-count"]])).toEqual([
+  const bars = page.select("[data-set]", "picture-broker-3");
+  expect(bars.map(({ dataset }) => [dataset["set"], Number(dataset["count"])])).toEqual([
     ["in-sync", 1],
     ["catching-up", 1],
   ]);

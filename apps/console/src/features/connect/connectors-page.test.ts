@@ -1,3 +1,4 @@
+import { screen } from "@testing-library/react";
 import type { ConnectorSummary } from "@vitrine/api";
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
@@ -34,9 +35,9 @@ const connectors = (written: number) => {
 };
 
 test("a row sums its tasks, and has the rate since the previous poll", async () => {
-  const page = await show(h(ConnectorsPage), { http: connectors(70) });
-  await page.pass(4_000);
-  await page.poll(connectors(80));
+  const page = await show(h(ConnectorsPage), { http: connectors(75) });
+  page.respond(connectors(80));
+  await page.pass(2_000);
   expect([page.text("connector-count"), ...page.table("connector-table").slice(1)]).toEqual([
     "2 connectors, 1 failed",
     "audit | Paused | 0 of 1 | 0 | 20 | 3 | FileSink |",
@@ -78,7 +79,10 @@ test("the drawer has each task's own progress, hides secrets, and sends each act
     "not JSON orders-2@17 v5 Resend",
     expect.stringMatching(/^No error details.* v4 Resend$/),
   ]);
-  expect(page.all("dead-letter-send").map(({ props }) => !props["aria-disabled"])).toEqual([true, false]);
+  expect(page.all("dead-letter-send").map((button) => button.getAttribute("aria-disabled") !== "true")).toEqual([
+    true,
+    false,
+  ]);
   await page.click("connector-pause");
   expect(page.lines("connector-act-states")).toEqual([
     "Connector Running Paused",
@@ -138,7 +142,9 @@ test("the form shows the main settings, masks passwords in the command, and crea
   const pasted = { "connector.class": "org.example.FileSink", file: "bad", pin: "1234", extra: "x" };
   await page.fill("connector-json", JSON.stringify({ name: "new", config: pasted }));
   await page.click("connector-json-apply");
-  expect(page.all(/^connector-setting-/).map(({ props }) => [props["value"], props["type"]])).toEqual([
+  expect(
+    screen.getAllByTestId<HTMLInputElement>(/^connector-setting-/).map(({ value, type }) => [value, type]),
+  ).toEqual([
     ["bad", "text"],
     ["1234", "password"],
     ["x", "text"],

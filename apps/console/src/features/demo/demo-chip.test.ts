@@ -48,7 +48,7 @@ test("the dialog marks the step that failed, and those before and after it", asy
   expect(
     page
       .all("demo-step")
-      .map(({ props }) => props["data-state"])
+      .map(({ dataset }) => dataset["state"])
       .join(" "),
   ).toBe("done failed pending pending pending");
   expect([page.text("demo-error"), page.disabledReason("demo-remove")]).toEqual(["No SQL.", null]);

@@ -123,12 +123,12 @@ test("the list is newest first, expands a collapsed row, and opens the event tha
   expect(page.lines("event-drawer")[1]).toMatch(/^Broker 3 leads orders-3 /);
   expect(page.figures("event-drawer")).toEqual({ Time: "2026-06-15 11:59:20.000", Cursor: "5", Topic: "orders" });
 
-  await page.fire(page.find("event-table"), "onPointerMove", { pointerType: "mouse" });
+  await page.fire("event-table", "pointerMove", { pointerType: "mouse" });
   for (const [seq, e] of [broker(2, "unfenced"), leader("__consumer_offsets", 1, 1, 2)].entries())
     eventLog.add({ seq, ts: NOW, next: "9", e });
   await page.run(publish);
   expect(page.text("event-count")).toBe("7 events, newest first, 1 new");
-  await page.fire(page.find("event-table"), "onPointerLeave");
+  await page.fire("event-table", "pointerLeave");
   expect(page.text("event-count")).toBe("8 events, newest first");
 });
 

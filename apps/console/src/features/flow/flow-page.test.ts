@@ -63,7 +63,7 @@ test("the canvas labels each edge with its own figures, and the arrow keys follo
     Object.fromEntries(
       page
         .all(/^flow-edge-/)
-        .map(({ props }) => String(props["data-testid"]))
+        .map(({ dataset }) => dataset["testid"]!)
         .map((id) => [id.slice(10), page.text(id)]),
     ),
   ).toEqual({
@@ -79,15 +79,15 @@ test("the canvas labels each edge with its own figures, and the arrow keys follo
     "Topic big",
     "Connector crm Warning Connector has failed",
   ]);
-  const leftOf = (id: string) => parseFloat(String(page.find(id).style["left"]));
+  const leftOf = (id: string) => parseFloat(page.find(id).style.left);
   for (const { from, to } of graph.edges) {
     const lefts = [`flow-node-${from}`, `flow-edge-${from}>${to}`, `flow-node-${to}`].map(leftOf);
     expect(lefts).toEqual(lefts.toSorted((a, b) => a - b));
   }
   const visited = [];
   for (const key of ["ArrowRight", "ArrowRight", "ArrowRight", "ArrowLeft", "ArrowUp", "End"]) {
-    await page.fire(page.find("Resources"), "onKeyDown", { key });
-    visited.push(page.find("Resources").all(({ props }) => props["tabIndex"] === 0)[0]!.props["title"]);
+    await page.fire("Resources", "keyDown", { key });
+    visited.push(page.select('[tabindex="0"]', "Resources")[0]!.title);
   }
   expect(visited).toEqual(["orders", "CSAS_BIG_7", "big", "CSAS_BIG_7", "orders", "idle"]);
 });

@@ -89,8 +89,8 @@ test("the headline, details and charts have the group's figures, and each partit
     "orders | 1 | 41 s | 40 | | no leader | 1 anna moving to member 2 | 101 | 201 | 8.0 | 31 s ago | none | |",
     "orders | 2 | 42 s | 60 | | out of range | unassigned | 5 | 202 | 9.0 | 32 s ago | 1 | |",
   ]);
-  const bars = page.find("group-partition-table").all(({ style }) => "transform" in style);
-  expect(bars.map(({ style }) => style["transform"])).toEqual([1, 0, 0.5, 0.75].map((share) => `scaleX(${share})`));
+  const bars = page.select("[style*=transform]", "group-partition-table");
+  expect(bars.map(({ style }) => style.transform)).toEqual([1, 0, 0.5, 0.75].map((share) => `scaleX(${share})`));
   expect(page.texts("chart-summary")).toEqual([
     "Samples of 20 s: offsets, all partitions between 300 and 902.",
     "Samples of 20 s: oldest uncommitted record between 12 s and 55 s.",
@@ -130,7 +130,9 @@ test("members list their own partitions, and keep their numbers when a rebalance
   const moved = [row("orders", 0, "carl"), row("orders", 1, "bert"), row("audit", 3, "bert")];
   await page.push(groupView({ generation: 63 }, moved, after));
   expect(
-    page.all(/^ownership-/).map(({ props }) => [props["data-slides"], props["data-member"], props["title"]]),
+    page
+      .all(/^ownership-/)
+      .map(({ dataset, title }) => [dataset["slides"], Number(dataset["member"]), title || undefined]),
   ).toEqual([
     ["audit/3", 2, undefined],
     ["orders/1", 2, "Moved from member 1 anna"],
@@ -183,8 +185,8 @@ test("the timeline has this group's rebalances, newest first, and its latest cha
     "11:59:30.000 Generation 7 with 4 members after 8.0 s",
     "11:59:10.000 Generation 6 with 3 members after 3.0 s",
   ]);
-  const band = page.find("rebalance-band").all(({ style }) => "flexGrow" in style);
-  expect(band.map(({ style }) => Math.round(50 * Number(style["flexGrow"])))).toEqual([3, 17, 8, 22]);
+  const band = page.select("[style*=flex-grow]", "rebalance-band");
+  expect(band.map(({ style }) => Math.round(50 * Number(style.flexGrow)))).toEqual([3, 17, 8, 22]);
   expect(page.text("group-coordinator-moved")).toBe("moved 15 s ago");
 });
 
@@ -233,7 +235,7 @@ test("only an empty group can be deleted, with DELETE on it and its name typed",
   await page.fill("delete-group-typed", "billing");
   expect(page.disabledReason("delete-group-confirm")).toMatch(/^billing has 2 members\./);
   expect(page.text("delete-group-dialog")).toContain("committed offsets of 72 partitions");
-  expect(page.all("show-waiting-records").map(({ props }) => !props["aria-disabled"])).toEqual([
+  expect(page.all("show-waiting-records").map((button) => button.getAttribute("aria-disabled") !== "true")).toEqual([
     true,
     false,
     false,

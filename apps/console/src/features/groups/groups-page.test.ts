@@ -44,7 +44,7 @@ test("each group has its own row, the least healthy first, with a problem that i
     "billing | Stable | classic | 1 | orders | broker 3 | 901 | 41 s | orders-1 801 | | Lost records",
     "Audit | Empty | classic | 2 | logins, Payments and 3 more | broker 3 | 902 | 42 s | orders-2 802 | | Idle",
   ]);
-  expect(page.all(/-verdict$/).map(({ props }) => props["data-level"])).toEqual([
+  expect(page.all(/-verdict$/).map(({ dataset }) => dataset["level"])).toEqual([
     "critical",
     "warning",
     "warning",

@@ -27,8 +27,7 @@ test("the banner names the last change up to its time, and steps to the neighbou
     urls.push(page.url.split("?")[1]);
   }
   expect(urls).toEqual(["at=10", "at=30", "at=now"]);
-  const key = Object.defineProperty(new Event("keydown"), "target", { value: page.document.body });
-  await page.run(() => dispatchEvent(Object.assign(key, { key: "ArrowLeft" })));
+  await page.fire(document.body, "keyDown", { key: "ArrowLeft" });
   expect(page.url).toMatch(/at=10$/);
   await page.run(goTo(10));
   expect(page.disabledReason("past-earlier")).toBe("No earlier changes are listed.");
@@ -36,15 +35,15 @@ test("the banner names the last change up to its time, and steps to the neighbou
 
 test("the slider has a position for each change, and one more for the live view", async () => {
   const page = await show(h(TimeSlider), { http });
-  expect([page.value("moment-slider"), page.find("moment-slider").props["max"], page.text("moment-first")]).toEqual([
-    3,
-    3,
-    "11:59:10",
-  ]);
+  expect([
+    page.value("moment-slider"),
+    page.find("moment-slider").getAttribute("max"),
+    page.text("moment-first"),
+  ]).toEqual(["3", "3", "11:59:10"]);
   await page.fill("moment-slider", "2");
   expect(page.url).toMatch(/at=30$/);
   await page.run(goTo(20));
-  expect([page.value("moment-slider"), page.text("moment-words")]).toEqual([1, "11:59:20: Change 20"]);
+  expect([page.value("moment-slider"), page.text("moment-words")]).toEqual(["1", "11:59:20: Change 20"]);
   await page.update(h(NoHistory, { what: "queues" }));
   await page.click("Back to live");
   expect([page.lines()[0], page.url.split("?")[1]]).toEqual(["No history for queues", "at=now"]);

@@ -24,7 +24,7 @@ async function showFile(name: string, text: string, produce: unknown, schemas: o
       },
       { interval: 1, timeout: 20_000 },
     );
-  await page.fire(page.find("import-file"), "onChange", { target: { files: [new File([text], name)] } });
+  await page.fire("import-file", "change", { target: { files: [new File([text], name)] } });
   await until(() => page.has("import-preview") || page.has("import-error"));
   const start = async () => {
     await page.click("import-start");

@@ -40,19 +40,10 @@ async function showMap(url: string) {
     fillText: (text: string, x: number, y: number) => texts.push({ text, x, y }),
     measureText: (text: string) => ({ width: 7 * text.length }),
   };
-  vi.stubGlobal("devicePixelRatio", 1);
-  vi.stubGlobal("getComputedStyle", () => ({ getPropertyValue: String }));
-  vi.stubGlobal(
-    "MutationObserver",
-    class {
-      observe() {}
-      disconnect() {}
-    },
-  );
-  await page.update(h(LiveMap));
-  const [canvas] = page.document.body.all(({ tagName }) => tagName === "canvas");
   const context = new Proxy(drawing, { get: (target, name) => Reflect.get(target, name) ?? (() => {}) });
-  Object.assign(canvas ?? {}, { getContext: () => context });
+  vi.spyOn(HTMLCanvasElement.prototype, "getContext").mockReturnValue(context as never);
+  await page.update(h(LiveMap));
+  const [canvas] = page.select("canvas");
   const drawn = async () => {
     await page.pass(50);
     const rows = Object.groupBy(

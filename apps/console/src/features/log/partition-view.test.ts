@@ -1,3 +1,4 @@
+import { within } from "@testing-library/react";
 import type { BatchOutline, PartitionLogs, ReplicaLog } from "@vitrine/api";
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
@@ -106,24 +107,24 @@ test("each replica has its own role, end and cells, with the ISR of the live vie
     "Broker 2 Leader Log end 7. Producer shop acks=all",
     "Broker 3 In-sync follower Log end 5. 2 behind",
   ]);
-  const cells = page.find("log-1-replica-2").all(({ props }) => props["role"] === "option");
-  expect(
-    cells.map(({ props, style }) => [columnOf(style["left"]), props["data-look"], props["data-fate"]].join(" ")),
-  ).toEqual([
-    "0 record committed",
-    "1 aborted committed",
-    "2 abort committed",
-    "3 gap committed",
-    "4 open committed",
-    "5 record uncommitted",
-    "6 record uncommitted",
-  ]);
-  expect(["log-stable", "log-end"].map((mark) => columnOf(page.find(mark).style["left"]))).toEqual([4, 5]);
+  const cells = within(page.find("log-1-replica-2")).getAllByRole("option");
+  expect(cells.map(({ dataset, style }) => [columnOf(style.left), dataset["look"], dataset["fate"]].join(" "))).toEqual(
+    [
+      "0 record committed",
+      "1 aborted committed",
+      "2 abort committed",
+      "3 gap committed",
+      "4 open committed",
+      "5 record uncommitted",
+      "6 record uncommitted",
+    ],
+  );
+  expect(["log-stable", "log-end"].map((mark) => columnOf(page.find(mark).style.left))).toEqual([4, 5]);
   expect([page.text("log-keys"), page.text("Legend")]).toEqual([
     "Keys k0 k1 k4 k5 k6",
     "Removed by compaction Open transaction Aborted Abort marker Last stable offset",
   ]);
-  await page.fire(cells[6]!, "onPointerMove");
+  await page.fire(cells[6]!, "pointerMove");
   expect(page.text("log-card")).toBe(
     "k6 offset 6 Not yet on every in-sync replica, so consumers cannot read it. Not yet on this broker's disk. " +
       "Time 2026-06-15 11:59:06.000 Value 26 B Batch 1 record, 76 B, lz4",
@@ -147,8 +148,8 @@ test("groups with a problem come first, then the other readers by name, each at 
     "cat no group At offset 3. lag 2",
     "tail no group At offset 4. lag 1",
   ]);
-  const lines = rows.map((row) => row.all(({ props }) => String(props["className"]).startsWith("log-lag"))[0]?.style);
-  expect(lines.map((style) => style && [columnOf(style["left"]), columnOf(style["width"])])).toEqual([
+  const lines = rows.map((row) => row.querySelector<HTMLElement>("[class^=log-lag]")?.style);
+  expect(lines.map((style) => style && [columnOf(style.left), columnOf(style.width)])).toEqual([
     [1, 4],
     undefined,
     [2, 3],

@@ -36,12 +36,12 @@ test("a trace lists its stages by time, and a new one starts without them", asyn
     "150 ms Written to disk on broker 2",
     "2.50 s Committed by group billing",
   ]);
-  expect(
-    page
-      .find("trace")
-      .all(({ style }) => "width" in style)
-      .map(({ style }) => style["width"] === "100%"),
-  ).toEqual([false, false, false, true]);
+  expect(page.select("[style*=width]", "trace").map(({ style }) => style.width === "100%")).toEqual([
+    false,
+    false,
+    false,
+    true,
+  ]);
   for (const [response, text] of [
     [() => ndjson([{ trace: { state: "moved", offset: 258 } }]), /^The partition's leader changed/],
     [failure(503, "no leader"), /^no leader\.$/],

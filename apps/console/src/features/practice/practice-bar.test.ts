@@ -185,7 +185,11 @@ test("each consumer has its own partitions and speed, and leaves when it fails o
     "Consumer 2 idle: more consumers than partitions Slow",
     "Consumer 3 rebalancing Slow",
   ]);
-  expect(page.all("practice-slow").map(({ props }) => props["aria-pressed"])).toEqual([false, true, false]);
+  expect(page.all("practice-slow").map((element) => element.getAttribute("aria-pressed"))).toEqual([
+    "false",
+    "true",
+    "false",
+  ]);
   await page.run(() => members[1]!.failed?.({ status: 403, title: "Denied", detail: "No access." } as never));
   expect([left, page.text()]).toEqual([[2], expect.stringContaining("Consumer 2 stopped.")]);
   await page.update(h(PracticeBanner));

@@ -70,7 +70,11 @@ test("dismissing folded problems clears each of them, and a group's reader may d
   expect(page.writes.flat()).toEqual(["a", "b"].map((name) => `DELETE /cluster/problems/group-stopped%3A${name}`));
   const problems = [...stops, problem("data-loss", ["topic", "a"], { dismissible: true })];
   const restricted = await show(h(ProblemItems, { problems }), { user: alice("READ GROUP a") });
-  expect(restricted.all("problem-dismiss").map(({ props }) => !props["aria-disabled"])).toEqual([true, false, false]);
+  expect(restricted.all("problem-dismiss").map((button) => button.getAttribute("aria-disabled") !== "true")).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 test("a badge counts the causes that lead to its routes, and is titled by the worst", async () => {
@@ -82,5 +86,5 @@ test("a badge counts the causes that lead to its routes, and is titled by the wo
   const count = h(ProblemCount, { routes: ["/c/$id/groups", "/c/$id/queues"], testId: "count" });
   const page = await show(h(Fragment, null, h(ProblemStatus), count), { views: { cluster: clusterView(), problems } });
   expect([page.text("problem-status"), page.text("count")]).toEqual(["3 problems", "2"]);
-  expect(page.find("count").path()[2]!.props["title"]).toBe("queue-stalled of q");
+  expect(page.find("count").closest<HTMLElement>("[title]")?.title).toBe("queue-stalled of q");
 });

@@ -96,8 +96,8 @@ test("each count and setting has its own label, for the queue and for each parti
     "Last error: bounced texts-1 at offset 8, 2026-06-15 11:59:51.000",
   ]);
   expect(page.text("queue-dead-notice")).toMatch(/3 dead jobs.*11.* failed after 5 deliveries: failure 1$/);
+  page.respond({ "GET /queues/mail": { ...mail, ...counts(7) } });
   await page.pass(2_000);
-  await page.poll({ "GET /queues/mail": { ...mail, ...counts(7) } });
   expect(page.texts("chart-summary")).toEqual([
     "Samples of 2 s: waiting between 15 and 17; in flight between 25 and 27; delayed between " +
       "35 and 37; dead steady at 3.",

@@ -53,23 +53,21 @@ test("the bars end at each log end, and the ring joins the leader to each follow
   expect(page.lines()).toEqual(
     expect.arrayContaining(["node 1 131", "gateway 120", "100 Vertical line: high watermark, 130 140"]),
   );
-  const offsets = (style: string) =>
+  const offsets = (style: "width" | "left") =>
     page
-      .find()
-      .all((bar) => String(bar.style[style]).endsWith("%"))
-      .map((bar) => 100 + Math.round(parseFloat(String(bar.style[style])) * 0.4));
+      .select("[style]")
+      .filter((bar) => bar.style[style].endsWith("%"))
+      .map((bar) => 100 + Math.round(parseFloat(bar.style[style]) * 0.4));
   expect([offsets("width"), offsets("left")]).toEqual([
     [131, 134, 126, 120],
     [130, 130, 130, 130],
   ]);
 
-  const voters = page.find().all(({ tagName, props }) => tagName === "g" && "transform" in props);
-  const voterAt = (x: unknown, y: unknown) =>
-    voters.findIndex(({ props }) => props["transform"] === `translate(${Number(x)} ${Number(y)})`) + 1;
-  const lines = page.find().all(({ tagName, props }) => tagName === "line" && "opacity" in props);
-  expect(
-    lines.map(({ props: { x1, y1, x2, y2, strokeDasharray } }) => [voterAt(x1, y1), voterAt(x2, y2), !strokeDasharray]),
-  ).toEqual([
+  const voters = page.select("g[transform]").map((voter) => voter.getAttribute("transform"));
+  const voterAt = (line: Element, end: 1 | 2) =>
+    voters.indexOf(`translate(${line.getAttribute(`x${end}`)} ${line.getAttribute(`y${end}`)})`) + 1;
+  const lines = page.select("line[opacity]");
+  expect(lines.map((line) => [voterAt(line, 1), voterAt(line, 2), !line.getAttribute("stroke-dasharray")])).toEqual([
     [2, 1, true],
     [2, 3, false],
   ]);

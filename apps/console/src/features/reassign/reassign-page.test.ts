@@ -1,3 +1,4 @@
+import { screen } from "@testing-library/react";
 import type { OngoingReassignments, ReassignmentPlan } from "@vitrine/api";
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
@@ -44,8 +45,8 @@ test("the plan shows each broker and partition before and after, and starts once
     "Broker 1 Replicas 11 21 Preferred leader 31 41 Data 501 B 601 B",
     "Broker 5 excluded Replicas 15 25 Preferred leader 35 45 Data 505 B 605 B",
   ]);
-  const bars = page.find("share-5").all(({ style }) => "width" in style);
-  expect(bars.map(({ style }) => style["width"])).toEqual(["60%", "100%"]);
+  const bars = page.select("[style*=width]", "share-5");
+  expect(bars.map(({ style }) => style.width)).toEqual(["60%", "100%"]);
   // The replicas before, after, and for a narrow table the removed ones again.
   expect(page.table("reassign-table").slice(1)).toEqual([
     "orders-4 | 1 removed 2 2 3 added 1 removed | 120 B",
@@ -82,7 +83,11 @@ test("each field of the form changes its own part of the goal", async () => {
     [1, ""],
   ] as const)
     await page.fill(`reassign-replica-${index}`, broker);
-  expect(page.all(/^reassign-replica-/).map(({ props }) => props["value"])).toEqual([3, 2, ""]);
+  expect(screen.getAllByTestId<HTMLSelectElement>(/^reassign-replica-/).map(({ value }) => value)).toEqual([
+    "3",
+    "2",
+    "",
+  ]);
   expect(planned()).toEqual({ partitions: [{ topic: "audit", partition: 7, replicas: [3, 2] }] });
   await page.fill("reassign-topic", "orders");
   expect([page.value("reassign-partitions"), page.disabledReason("reassign-start")]).toEqual([

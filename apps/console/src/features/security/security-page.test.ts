@@ -40,7 +40,8 @@ test("the users of all pages are listed, and neither one's own user nor a super 
     "carl | disabled | No password (SSO or certificate) | 6 |",
     "root | super user | Password | 0 |",
   ]);
-  const enabled = (action: string) => page.all(`user-action-${action}`).map(({ props }) => !props["aria-disabled"]);
+  const enabled = (action: string) =>
+    page.all(`user-action-${action}`).map((button) => button.getAttribute("aria-disabled") !== "true");
   expect(["role", "password", "status", "delete"].map(enabled)).toEqual([
     [true, true, true, false],
     [true, true, true, false],

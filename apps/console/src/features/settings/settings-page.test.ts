@@ -21,7 +21,7 @@ test("each control stores its own preference, and an unknown time zone is not st
     drawsLog: true,
   });
   expect(page.figures()).toMatchObject({ Vitrine: "1.2.3", "Cluster ID": "test" });
-  expect([page.document.title, page.writes]).toEqual(["Settings · staging · Vitrine", []]);
+  expect([document.title, page.writes]).toEqual(["Settings · staging · Vitrine", []]);
 });
 
 test("the cluster's name and colour are saved only if they have changed", async () => {

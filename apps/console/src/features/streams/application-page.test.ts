@@ -147,10 +147,7 @@ test("an edge has a rate only where it is the sole edge at one end, and an opera
   expect(page.text(`operator-${FILTER}`)).toBe(
     "label-2 15 dropped FILTER-3 seen Receives 202 records per second. Sends to sink.",
   );
-  const tops = page
-    .find("Sub-topology 0")
-    .all(({ tagName }) => tagName === "li")
-    .map(({ style }) => parseFloat(String(style["top"])));
+  const tops = page.select("li", "Sub-topology 0").map(({ style }) => parseFloat(style.top));
   expect([tops.length, tops]).toEqual([5, [...new Set(tops)].toSorted((a, b) => a - b)]);
   expect(page.table("drop-table").slice(1)).toEqual([
     "label-2 FILTER-3 | Late | 7 | 0.5",

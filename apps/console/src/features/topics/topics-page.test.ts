@@ -74,7 +74,9 @@ test("a new topic shows the defaults of an online broker, and sends each field a
   const data = Object.entries(defaults).map(([name, value]) => ({ name, value }));
   const page = await showTopics("create=1", { http: { "GET /brokers/2/config": { data } } });
   expect(
-    ["partitions", "replication", "min-isr"].map((field) => page.find(`create-topic-${field}`).props["placeholder"]),
+    ["partitions", "replication", "min-isr"].map((field) =>
+      page.find(`create-topic-${field}`).getAttribute("placeholder"),
+    ),
   ).toEqual(["6", "2", "1"]);
   expect(page.text("create-topic-dialog")).toMatch(/deleted 2 d after .* at least 1 of 2 replicas/);
   await page.fill("create-topic-name", "Audit");

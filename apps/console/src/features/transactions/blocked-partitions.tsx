@@ -58,7 +58,7 @@ function BlockedBar({ partition: { lso, hw, max, blockers } }: { partition: Bloc
     <span aria-hidden className="block h-3.5 w-full rounded-sm bg-hover">
       <span
         className="relative block h-full overflow-hidden rounded-sm border border-g-red hatched"
-        style={{ width: `max(6px, ${(waiting / max) * 100}%)` }}
+        style={{ width: `${(waiting / max) * 100}%`, minWidth: 6 }}
       >
         {blockers.map(({ id, firstOffset }) => (
           <span

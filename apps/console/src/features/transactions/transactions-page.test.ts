@@ -42,12 +42,10 @@ test("transactions are listed oldest first, and each blocked partition names its
     "pay | 10 s | | ongoing | 30 | 2: audit-0, orders-3 | 701, epoch 61 | broker 1 | Abort",
   ]);
   const styles = (table: string) =>
-    page
-      .find(table)
-      .all(() => true)
-      .flatMap(({ style }) => style["transform"] ?? style["width"] ?? style["left"] ?? []);
+    page.select("[style]", table).flatMap(({ style }) => style.transform || style.width || style.left || []);
   expect(styles("transaction-table")).toEqual(["scaleX(0.4)", "calc(100% - 2px)", "scaleX(0.2)", "calc(50% - 2px)"]);
-  expect(styles("held-table")).toEqual(["max(6px, 100%)", "0%", "25%", "max(6px, 25%)"]);
+  expect(styles("held-table")).toEqual(["100%", "0%", "25%", "25%"]);
+  expect(page.select("[style*=min-width]", "held-table").map(({ style }) => style.minWidth)).toEqual(["6px", "6px"]);
   expect(page.table("held-table")).toEqual([
     "Partition | Blocked | | Last stable | High watermark | Blocked by",
     "orders-3 | 40 | | 110 | 150 | ship and 1 more",

@@ -65,7 +65,9 @@ test("each setting shows its own value and source, and only an override can be r
     "1 changed setting retention.ms 7200000 (2 h) default 604800000 topic",
     "2 inherited settings min.insync.replicas 2 cluster segment.bytes 5000000 (5.0 MB)",
   ]);
-  expect(page.all(/-reset$/).map(({ props }) => props["aria-label"])).toEqual(["Reset retention.ms to its default"]);
+  expect(page.all(/-reset$/).map((element) => element.getAttribute("aria-label"))).toEqual([
+    "Reset retention.ms to its default",
+  ]);
   expect(page.disabledReason("config-segment.bytes-edit")).toBe("This setting is read-only.");
 });
 
@@ -117,9 +119,6 @@ test("the compaction figures", async () => {
     "Last compaction": "41 s ago",
     "Space reclaimed": "800 B",
   });
-  const marks = page
-    .find()
-    .all(() => true)
-    .flatMap(({ style }) => style["transform"] ?? style["left"] ?? []);
+  const marks = page.select("[style]").flatMap(({ style }) => style.transform || style.left || []);
   expect(marks).toEqual(["scaleX(0.25)", "calc(50% - 2px)"]);
 });

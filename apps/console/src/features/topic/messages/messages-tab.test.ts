@@ -254,6 +254,6 @@ test("records are deleted within the bounds of the chosen partition, or from all
 
 test.each(["", "q=key+%3D"])("Enter does not search for an empty or incomplete condition (%s)", async (query) => {
   const { page } = await showTab(query);
-  await page.fire(page.find("tail-filter"), "onSubmit");
+  await page.fire("tail-filter", "submit");
   expect(page.url).not.toContain("find=");
 });
