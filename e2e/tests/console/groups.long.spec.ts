@@ -207,7 +207,8 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   // Deleting the unread records leaves no lag, but the group must not look healthy.
   expect((await ui.cluster.fetch("/topics/again/records", { method: "DELETE" })).ok).toBe(true);
   await expect(page.getByTestId("group-rereader-lag")).toHaveText("0");
-  await expect(page.getByTestId("group-rereader-verdict")).toContainText("lost up to 12 unread records");
+  await expect(page.getByTestId("group-rereader-verdict")).toHaveText(/Lost records/);
+  await expect(page.getByTestId("group-rereader-verdict")).toHaveAttribute("title", /lost up to 12 unread records/);
   expect(await (await ui.cluster.fetch("/metrics")).text()).toContain(
     'vitrine_consumer_lost_records{group="rereader",topic="again"} 12',
   );

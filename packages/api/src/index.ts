@@ -8,8 +8,6 @@ export * from "./views/views.ts";
 export * from "./views/view-rows.ts";
 export * from "./views/past-columns.ts";
 export * from "./views/group-rows.ts";
-export * from "./health/group-health.ts";
-export * from "./health/partition-health.ts";
 export * from "./views/client-rows.ts";
 export * from "./records/offset-spans.ts";
 export * from "./views/compaction.ts";

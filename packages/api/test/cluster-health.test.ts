@@ -221,7 +221,7 @@ describe("cluster health", () => {
     );
   });
 
-  test("V15 without a quorum, reads continue only if a leader is alive", () => {
+  test("CH1 without a quorum, reads continue only if a leader is alive", () => {
     const textOf = (leader: number, ...nodes: Row[]) => evaluate(nodes, [partition(0, leader, [1, 2, 3])], false).text;
     const down = node(1, { state: "down" });
     expect(textOf(1, down)).toMatch(/; no broker is running, so all reads and writes fail$/);

@@ -237,7 +237,7 @@ test("a quorum that an attached cluster does not confirm is not reported as reac
   expect(sample((await h.send("GET", "/metrics")).text, "vitrine_controller_quorum")).toMatch(/^nan$/i);
 });
 
-test("V15 without a quorum, a dead broker is not active and its partitions are leaderless", async () => {
+test("CH1 without a quorum, a dead broker is not active and its partitions are leaderless", async () => {
   const engine = new MemoryEngine();
   engine.create("orders");
   const live = new LiveCluster({ engine, version: "1", run: "r" });

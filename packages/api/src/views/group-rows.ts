@@ -177,3 +177,13 @@ export const MEMBERS_SHOWN = 500;
 /** The last 15 minutes of a group's lag. */
 export const LAG_SAMPLES = 90;
 export const LAG_SAMPLE_MS = 10_000;
+
+/** Whether the group has members, and none of them consumes the topic. An empty subscription is unknown (PB120). */
+export function isLeftOver(members: readonly Pick<GroupMemberInfo, "topics" | "assigned">[], topic: string): boolean {
+  return (
+    members.length > 0 &&
+    members.every(
+      ({ topics, assigned }) => !Object.hasOwn(assigned, topic) && topics.length > 0 && !topics.includes(topic),
+    )
+  );
+}

@@ -1,11 +1,13 @@
 /** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { GroupAlarm, PipelineSnapshot, ProblemList } from "@vitrine/api";
+import type { PipelineSnapshot, ProblemList } from "@vitrine/api";
 import { isInFuture } from "@vitrine/core";
 import {
+  type GroupHealth,
   GroupSchedule,
   type LiveCluster,
+  type MeasuredGroup,
   type ProblemSource,
   type PublishedProblems,
 } from "@vitrine/monitoring/live-state";
@@ -25,17 +27,19 @@ import {
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster, releaseFindings } from "./rules/broker-rules.ts";
 import { isDemoLeftover } from "./rules/demo-leftovers.ts";
-import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
+import { CLUSTER, everyViewer, type Finding, type GroupAlarm, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
 import { discardFindings } from "./rules/discard-rules.ts";
 import { drainFindings } from "./rules/drain-rules.ts";
 import { ExitRules } from "./rules/exit-rules.ts";
 import { faultFindings } from "./rules/fault-findings.ts";
+import { alarmsByGroup } from "./rules/group-alarms.ts";
+import { groupHealth } from "./rules/group-health.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { ErrorRules } from "./rules/error-rules.ts";
-import { withStallCauses } from "./rules/group-finding.ts";
+import { type GroupOwner, withStallCauses } from "./rules/group-finding.ts";
 import { MoveRules } from "./rules/move-rules.ts";
 import { Obstacles } from "./rules/obstacles.ts";
 import { type SavedState, withoutFutureTimes } from "./rules/saved-state.ts";
@@ -66,7 +70,6 @@ const PIPELINE_AGE_MAX_MS = 15_000;
 const SAVE_INTERVAL_MS = 3_000;
 /** A shorter pause of this process is within what the rules tolerate. */
 const LONG_PAUSE_MS = 10_000;
-const PAUSED: GroupAlarm = { status: "paused", level: "ok", topic: "", partitions: [] };
 
 export class ProblemMonitor implements ProblemSource {
   readonly #live: LiveCluster;
@@ -90,7 +93,7 @@ export class ProblemMonitor implements ProblemSource {
   /** Null until the file has been read, which needs the cluster's id. */
   #savedMs: number | null = null;
   #groupAlarms = new Map<string, GroupAlarm[]>();
-  #pausedGroups: readonly string[] = [];
+  #owners: ReadonlyMap<string, GroupOwner> = new Map();
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
   #pipelineDueMs = 0;
@@ -130,8 +133,11 @@ export class ProblemMonitor implements ProblemSource {
   }
 
   watch(): () => void {
-    if (this.#round === 0 || !this.#isActive()) this.#evaluate();
+    const wasActive = this.#isActive();
     this.#watchers++;
+    // Their rows were last built without a health.
+    if (!wasActive) for (const { id } of this.#live.groups.groups()) this.#live.groups.markChanged(id);
+    if (!wasActive || this.#round === 0) this.#evaluate();
     return () => {
       this.#watchers--;
       this.#usedMs = performance.now();
@@ -156,8 +162,8 @@ export class ProblemMonitor implements ProblemSource {
     return this.#tracker.listed(viewer).flatMap(({ lost }) => lost ?? []);
   }
 
-  groupAlarms(group: string): readonly GroupAlarm[] | undefined {
-    return this.#isActive() ? (this.#groupAlarms.get(group) ?? []) : undefined;
+  healthOf(group: MeasuredGroup): GroupHealth | undefined {
+    return this.#isActive() ? groupHealth(group, this.#groupAlarms.get(group.id) ?? []) : undefined;
   }
 
   find(id: string, viewer: Visibility | undefined): Finding | undefined {
@@ -204,19 +210,7 @@ export class ProblemMonitor implements ProblemSource {
       isDemoLeftover(one, live.groups) ? [] : withStallCauses(one, findings),
     );
     const announcements = this.#tracker.update(reported, nowMs);
-    const listed = this.#tracker.listed();
-    const alarms = listed.flatMap(({ progress, severity }) =>
-      progress && severity !== "unknown" ? { ...progress, level: severity } : [],
-    );
-    const pauses = this.#pausedGroups.map((group) => ({ group, ...PAUSED }));
-    const busy = findings.flatMap(({ progress, busySinceMs: sinceMs }) =>
-      progress && sinceMs !== undefined ? ({ ...progress, status: "busy", level: "ok", sinceMs } as const) : [],
-    );
-    // A group also waits while its obstacle is not listed yet, or no longer.
-    const blocked = findings.flatMap(({ progress }) =>
-      progress?.status === "blocked" ? ({ ...progress, level: "ok" } as const) : [],
-    );
-    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses, ...busy, ...blocked], ({ group }) => group));
+    this.#setGroupAlarms(alarmsByGroup(this.#tracker.listed(), findings, this.#owners));
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
@@ -329,7 +323,7 @@ export class ProblemMonitor implements ProblemSource {
     const topicConfigOf = (topic: string, name: string) =>
       live.engine.topic(topic)?.config.get(name) ?? lookups.topicDefaults.get(name);
     const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, topicConfigOf, nowMs, obstacles);
-    this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
+    this.#owners = owners;
     yield* findings;
     yield* this.#errors.findings(currentErrors(live), brokers, nowMs);
     yield* this.#timestamps.findings(live.tables.rows("writers"), (name) => live.tables.get("topics", name));

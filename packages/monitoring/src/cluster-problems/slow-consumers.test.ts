@@ -187,7 +187,7 @@ test("ever longer batches are busy and then falling behind, but not stalled (PB1
   expect(pass(100)).toEqual(["warning group-falling-behind"]);
 });
 
-test("V11: a partition without progress is not draining while its member drains another", () => {
+test("PB117: a partition without progress is not draining while its member drains another", () => {
   const { live, pass, join } = cluster();
   const consumer = join("billing");
   live.watch({ kind: "group", group: "billing" });
@@ -197,7 +197,7 @@ test("V11: a partition without progress is not draining while its member drains 
   expect(consumer.row().verdict_text).toContain("no progress on orders-1");
 });
 
-test("V11: a group whose member has timed out before a commit is not busy, and its lag is unknown", () => {
+test("PB117: a group whose member has timed out before a commit is not busy, and its lag is unknown", () => {
   const { live, pass, join } = cluster();
   const consumer = join("billing", KAFKAJS);
   consumer.fetch(1_000, false);
@@ -209,7 +209,7 @@ test("V11: a group whose member has timed out before a commit is not busy, and i
   expect(consumer.row().lag).toBeNull();
 });
 
-test("V11: a group without members that has just committed is not called stopped", () => {
+test("PB117: a group without members that has just committed is not called stopped", () => {
   const { pass, join } = cluster();
   const consumer = join("billing");
   consumer.leave();
@@ -218,7 +218,7 @@ test("V11: a group without members that has just committed is not called stopped
   expect(consumer.row().verdict_text).toMatch(/^No members: lag/);
 });
 
-test("V4: a rare commit that leaves over a minute of records unread is not keeping up", () => {
+test("PB115: a rare commit that leaves over a minute of records unread is not keeping up", () => {
   const { pass, join } = cluster();
   const consumer = join("billing");
   consumer.commit(1_000, 1_000);

@@ -24,3 +24,5 @@ export { viewQuery } from "./views/view-query.ts";
 export { everySecond } from "./every-second.ts";
 export { GroupSchedule } from "./groups/group-schedule.ts";
 export type { TrackedGroup } from "./groups/group-tracker.ts";
+export type { LagTrend } from "./groups/lag-trend.ts";
+export type { GroupHealth, MeasuredGroup, MeasuredPartition } from "./groups/measured-group.ts";

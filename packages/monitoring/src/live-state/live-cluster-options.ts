@@ -24,7 +24,7 @@ export interface LiveClusterOptions {
   readonly isQuorumUnknown?: boolean;
   /**
    * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
-   * that it leads, and no groups or totals. It leaves the alarms about groups to the gateway (V12).
+   * that it leads, and no groups or totals. It leaves the health of groups to the gateway (PB119).
    */
   readonly isLazy?: boolean;
   /** Whether processes can be controlled through this node. */

@@ -126,7 +126,7 @@ export class LiveCluster implements LiveSource {
     this.groupTimes = new GroupTimes(engine);
     this.#groupRows = new GroupRows({
       tables,
-      alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
+      healthOf: (group) => (options.isLazy ? undefined : this.problems?.healthOf(group)),
       isBehindGateway: options.isLazy === true,
       tracker: this.groups,
       fetches: this.fetches,
@@ -294,9 +294,14 @@ export class LiveCluster implements LiveSource {
   watch(view: ViewSpec): () => void {
     if (view.kind !== "node") this.#wake();
     if (view.kind === "problems" && this.problems) return this.problems.watch();
-    const stops = [this.#groupRows.watch(view, this.#nowMs()), this.#transactionRows.watch(view)];
+    const needsHealth = (view.kind === "groups" || view.kind === "group") && !this.#options.isLazy;
+    const stops = [
+      needsHealth ? this.problems?.watch() : undefined,
+      this.#groupRows.watch(view, this.#nowMs()),
+      this.#transactionRows.watch(view),
+    ];
     return () => {
-      for (const stop of stops) stop();
+      for (const stop of stops) stop?.();
     };
   }
 

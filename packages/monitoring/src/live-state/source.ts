@@ -3,15 +3,7 @@
  * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
  * gateway from all brokers' `node` views.
  */
-import type {
-  GroupAlarm,
-  GroupState,
-  LiveTables,
-  ProblemList,
-  RepairEvent,
-  ReplicaDamage,
-  ViewSpec,
-} from "@vitrine/api";
+import type { GroupState, LiveTables, ProblemList, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
 import type {
   FetcherReport,
   NodeId,
@@ -26,6 +18,7 @@ import type {
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
 import type { GroupTimes } from "@vitrine/operations";
 import type { MetricHistory } from "./charts/metric-history.ts";
+import type { GroupHealth, MeasuredGroup } from "./groups/measured-group.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
 import type { GroupTracker } from "./groups/group-tracker.ts";
@@ -67,7 +60,7 @@ export interface LiveSource {
 /** Computes the view `problems`. It also needs the state of services, so the server supplies it. */
 export interface ProblemSource {
   /** Undefined while the rules are not being evaluated. */
-  groupAlarms(group: string): readonly GroupAlarm[] | undefined;
+  healthOf(group: MeasuredGroup): GroupHealth | undefined;
   /** Evaluates the rules now, if they are in use. */
   refresh(): void;
   /** Called after each update of the cluster's summary, before a viewer can read it. */

@@ -1,14 +1,25 @@
-import { evaluateGroup, GROUP_STATUSES, type GroupHealthInput, type GroupStatus } from "@vitrine/api";
+import { GROUP_STATUSES, type GroupStatus } from "@vitrine/api";
 import { expect, test } from "vitest";
+import { alarm, healthOf, trending } from "../../../../../packages/monitoring/test/measured-groups.ts";
 import { headlineText } from "./headline-text.ts";
 
-/** The server's own message for a group with two partitions in this status, and a third that keeps up. */
+const TRENDS: Partial<Record<GroupStatus, Parameters<typeof trending>[1]>> = {
+  caught_up: { pace: "current" },
+  draining: { pace: "shrinking", rate: 1, lagRate: -1 },
+  behind: { pace: "steady" },
+  rebalancing: { reader: "changing" },
+  rewound: { hasRewound: true },
+  stopped: { reader: "none" },
+};
+
+/** The server's own message for a group with two partitions in this status, and a third that is idle. */
 function messageOf(verdict: GroupStatus, members: number, lag = 3_012): string {
-  const partition = (name: string, status: GroupStatus) =>
-    ({ name, lag, verdict: status, rate: 1, lagRate: -1 }) as GroupHealthInput["partitions"][number];
-  const partitions = [partition("orders/0", verdict), partition("orders/1", verdict), partition("orders/2", "idle")];
-  const times = { stateSinceMs: 0, commitMs: 0, nowMs: 90_000 };
-  return evaluateGroup({ state: "Stable", members, coordinator: 1, partitions, lag: 3 * lag, ...times }).text;
+  const idle = trending(0, { reader: "none" });
+  const partition = verdict === "idle" ? idle : trending(lag, TRENDS[verdict] ?? {});
+  const alarms = verdict === "stalled" || verdict === "growing" ? [alarm(verdict, "warning", 0, 1)] : [];
+  const health = healthOf([partition, partition, idle], alarms, { members });
+  expect(health.verdict).toBe(verdict);
+  return health.text;
 }
 
 test.each(GROUP_STATUSES)("the headline of a group that is %s has a short title, and no lag of its own", (verdict) => {

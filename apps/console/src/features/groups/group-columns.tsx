@@ -16,8 +16,8 @@ import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
 import { levelTones } from "../problems/health-summary.ts";
 import { GroupStateBadge } from "./group-state.tsx";
-import { groupHealth, shownLevel, useGroupProblems } from "./group-health.ts";
 import { shortHealthText } from "./short-health-text.ts";
+import { groupLevel, shownLevel } from "./shown-level.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
   return (
@@ -39,7 +39,7 @@ function LagSparkline({ group }: { group: string }) {
 
 /** A group's health status, with the full text in a tooltip. */
 export function HealthCell({ group }: { group: GroupFields }) {
-  const { level, text } = groupHealth(group, useGroupProblems());
+  const [level, text] = [groupLevel(group), group.verdict_text];
   // As in a headline, nothing is green without a quorum, although this group's coordinator may have survived.
   const isUnconfirmed = useQuorumReason() !== null && level === "ok";
   return (
@@ -50,7 +50,7 @@ export function HealthCell({ group }: { group: GroupFields }) {
       data-verdict={group.verdict}
       className="block truncate"
     >
-      <Status tone={levelTones[isUnconfirmed ? "unknown" : shownLevel(level, group)]}>
+      <Status tone={levelTones[isUnconfirmed ? "unknown" : shownLevel(group)]}>
         <span className="font-normal text-ink">{shortHealthText(text)}</span>
       </Status>
     </span>

@@ -1,15 +1,6 @@
 import { createElement as h } from "react";
 import { expect, test } from "vitest";
-import {
-  alice,
-  clusterView,
-  flowGraph,
-  group,
-  groupsView,
-  problem,
-  problemsView,
-  scrambled,
-} from "../../../test/fixtures.ts";
+import { alice, clusterView, flowGraph, group, groupsView, scrambled } from "../../../test/fixtures.ts";
 import { show } from "../../../test/page.ts";
 import { hasHiddenTotals } from "./hidden-totals.ts";
 import { healthLabel } from "./group-state.tsx";
@@ -18,7 +9,7 @@ import { NoGroups } from "./no-groups.tsx";
 
 const views = {
   groups: groupsView(
-    group("billing", 1),
+    group("billing", 1, { level: "warning", verdict_text: "Lost records: 7 were deleted" }),
     group("Audit", 2, {
       state: "Empty",
       topics: ["logins", "Payments"],
@@ -27,15 +18,16 @@ const views = {
       verdict_text: "Idle: no lag",
     }),
     group("search", 3, { level: "critical", verdict: "stalled", verdict_text: "Stalled: lag of 903 offsets" }),
-    group("mailer", 4, { type: "consumer", coordinator: -1, verdict_text: "Coordinator unreachable: last state" }),
-  ),
-  problems: problemsView(
-    problem("records-expiring", ["group", "search"]),
-    problem("records-lost", ["group", "billing"], { title: "Lost records: 7 in orders" }),
+    group("mailer", 4, {
+      type: "consumer",
+      coordinator: -1,
+      level: "warning",
+      verdict_text: "Coordinator unreachable: last state",
+    }),
   ),
 };
 
-test("each group has its own row, the least healthy first, with a problem that is worse than its lag", async () => {
+test("each group has its own row, the least healthy first", async () => {
   const page = await show(h(GroupsPage), { views });
   expect(page.table("group-table")).toEqual([
     "Group | State | Type | Members | Topics | Coordinator | Lag | Time lag | Max partition lag | Trend | Health",

@@ -7,7 +7,7 @@ import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-ro
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { Sorting } from "../../url/search.ts";
 import { type Level, levelRanks } from "../problems/health-summary.ts";
-import { groupHealth, type GroupProblems, useGroupProblems } from "./group-health.ts";
+import { groupLevel } from "./shown-level.ts";
 
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
 
@@ -17,7 +17,7 @@ export function severityRank(group: Pick<GroupFields, "behind_s" | "lag"> & { re
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;
 }
 
-const columnsOf = (problems: GroupProblems): readonly SortableColumn<Row>[] => [
+const columns: readonly SortableColumn<Row>[] = [
   { id: "id", value: get("id"), text: true },
   { id: "state", value: get("state"), text: true },
   { id: "type", value: get("type"), text: true },
@@ -31,7 +31,7 @@ const columnsOf = (problems: GroupProblems): readonly SortableColumn<Row>[] => [
     id: "verdict",
     value: (row) => {
       const group = groupColumns.fields(row);
-      return severityRank({ ...group, level: groupHealth(group, problems).level });
+      return severityRank({ ...group, level: groupLevel(group) });
     },
   },
 ];
@@ -49,8 +49,6 @@ export function useGroupOrder({
   readonly state: GroupState | null;
   readonly internal: boolean;
 }): SortedRows & { total: number; hidden: number } {
-  const problems = useGroupProblems();
-  const columns = useMemo(() => columnsOf(problems), [problems]);
   const all = useRows("groups");
   const rows = useMemo(() => (internal ? all : all.filter((row) => !isHiddenGroup(idOf(row)))), [all, internal]);
   const matching = useMemo(() => {

@@ -2,7 +2,7 @@
 import type {
   BlockingCause,
   DataLoss,
-  GroupAlarm,
+  HealthLevel,
   ProblemKind,
   ProblemResource,
   ProblemSeverity,
@@ -33,6 +33,35 @@ export interface Obstacle {
   readonly causes: readonly string[];
 }
 
+/** A listed problem of a group in a topic, or what explains why none is listed. */
+export interface GroupAlarm {
+  readonly group: string;
+  readonly status:
+    | "stalled"
+    | "restarting"
+    | "past-end"
+    | "shared-id"
+    | "rewinding"
+    | "stopped"
+    | "growing"
+    | "lost"
+    | "expiring"
+    | "missing-topic"
+    | "rejected"
+    | "query"
+    | "paused"
+    | "blocked"
+    | "busy";
+  readonly level: HealthLevel;
+  readonly topic: string;
+  readonly partitions: readonly number[];
+  /** Since when a busy consumer has made no progress. */
+  readonly sinceMs?: number;
+  /** What a blocked group waits for. */
+  readonly obstacle?: Obstacle | undefined;
+  readonly lostRecords?: number | undefined;
+}
+
 export interface Finding {
   readonly kind: ProblemKind;
   readonly resource: ProblemResource;
@@ -57,7 +86,7 @@ export interface Finding {
   /** The ids of the topics whose recorded discards it reports, and which its dismissal covers. */
   readonly discardedIn?: readonly Uuid[];
   /** Determines the status in the rows of the group and of these partitions. */
-  readonly progress?: Omit<GroupAlarm, "level"> & { readonly group: string };
+  readonly progress?: Omit<GroupAlarm, "level">;
   /** While the finding is not listed, the row of its group reads as busy since then. */
   readonly busySinceMs?: number | undefined;
   /** The records that a group has missed, for the metrics. */

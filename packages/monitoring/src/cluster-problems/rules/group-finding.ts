@@ -1,6 +1,6 @@
 /** The parts that all findings about a group share. */
-import type { GroupAlarm, ProblemResource } from "@vitrine/api";
-import { type Audience, type Finding, findingKey } from "./finding.ts";
+import type { ProblemResource } from "@vitrine/api";
+import { type Audience, type Finding, findingKey, type GroupAlarm } from "./finding.ts";
 import type { GroupFacts } from "./group-facts.ts";
 import type { GroupProgress } from "./group-progress.ts";
 import type { Needs } from "./obstacles.ts";

@@ -1,5 +1,5 @@
-import type { PartitionHealth } from "@vitrine/api";
 import type { TrackedCommit, TrackedGroup } from "./group-tracker.ts";
+import type { MeasuredPartition } from "./measured-group.ts";
 
 /** A group's progress in one topic. The figures are null unless they are known for all of its partitions. */
 export interface GroupRead {
@@ -22,16 +22,13 @@ export interface TopicGroups {
   readonly lag: number | null;
 }
 
-export function groupReads(
-  { commits }: TrackedGroup,
-  progress: readonly { readonly topic: string; readonly lag: number | null; readonly health: PartitionHealth }[],
-): TopicProgress[] {
+export function groupReads({ commits }: TrackedGroup, progress: readonly MeasuredPartition[]): TopicProgress[] {
   return [...Map.groupBy(progress, ({ topic }) => topic)].map(([topic, partitions]) => {
     const isKnown = partitions.every(({ lag }) => lag !== null);
     return {
       topic,
       lag: isKnown ? partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0) : null,
-      rate: isKnown ? partitions.reduce((sum, { health }) => sum + health.rate, 0) : null,
+      rate: isKnown ? partitions.reduce((sum, { trend }) => sum + trend.rate, 0) : null,
       worstLag: partitions.reduce<number | null>((most, { lag }) => higher(most, lag), null),
       commits: commits.get(topic),
     };

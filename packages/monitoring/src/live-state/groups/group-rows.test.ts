@@ -8,21 +8,29 @@ import {
   type TableName,
   topicColumns,
 } from "@vitrine/api";
-import { expect, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
+import { ProblemMonitor } from "../../cluster-problems/problem-monitor.ts";
+import { EMPTY_PIPELINE } from "../../pipeline/pipeline-source.ts";
 import { LiveCluster } from "../live-cluster.ts";
 import { ViewEngine } from "../../../test/view-engine.ts";
 
+afterEach(() => void vi.useRealTimers());
+
 /** A gateway's live state with a three-partition topic and a group that broker 1 coordinates. */
-function cluster({ isLazy = false } = {}) {
-  let nowMs = 1_000_000;
+function cluster({ isLazy = false, isAlwaysOn = true } = {}) {
+  vi.useFakeTimers({ now: 1_000_000, toFake: ["Date", "performance"] });
   const engine = new ViewEngine(isLazy ? 1 : null);
   engine.create("orders", 3);
-  const live = new LiveCluster({ engine, isLazy, version: "t", run: "r", nowMs: () => nowMs });
+  // Brokers with an HTTP port are expected to send reports about their processes.
+  for (const id of [1, 2, 3]) engine.setBroker(id, { httpPort: 0 });
+  const live = new LiveCluster({ engine, isLazy, version: "t", run: "r" });
+  const readPipeline = async () => EMPTY_PIPELINE;
+  live.problems = new ProblemMonitor(live, { readPipeline, pipelineIntervalMs: 0, isAlwaysOn: isAlwaysOn && !isLazy });
   const pass = (ms: number) => {
-    nowMs += ms;
+    vi.advanceTimersByTime(ms);
     live.second();
   };
-  return { live, pass, now: () => nowMs };
+  return { live, pass, now: () => Date.now() };
 }
 
 function publish(
@@ -161,7 +169,7 @@ test.each([
   ["moved", 30, true],
   ["moved", 1_000, false],
   ["deleted", 30, false],
-])("V8 a group that was %s and returns after %d s has its lag history: %s", (event, seconds, isRetained) => {
+])("PB122 a group that was %s and returns after %d s has its lag history: %s", (event, seconds, isRetained) => {
   const at = cluster();
   at.live.watch({ kind: "group", group: "billing" });
   at.live.groups.take(1, "coordinators", [7, 3]);
@@ -178,7 +186,7 @@ test.each([
   expect(history.map(([ts]) => ts)).toEqual(isRetained ? [sampledMs, at.now()] : [at.now()]);
 });
 
-test("V8 a restarted coordinator deletes no group before it has loaded the group's partition", () => {
+test("PB122 a restarted coordinator deletes no group before it has loaded the group's partition", () => {
   const at = cluster();
   const { groups } = at.live;
   groups.take(1, "coordinators", [7, 3]);
@@ -250,11 +258,11 @@ test("a group's partition rows exist while it is watched, and name their owners"
   expect(at.live.tables.size("group_partitions")).toBe(0);
 });
 
-test("a group with lag and no commits for a minute is stalled, or stopped if it has no members", () => {
+test("a group with lag and no commits is stalled after three minutes if its records cannot be read, or stopped without members", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   publish(at, [4], { orders: [0] });
-  for (let i = 0; i < 65; i++) at.pass(1_000);
+  for (let i = 0; i < 190; i++) at.pass(1_000);
   const verdict = () => groupColumns.get(at.live.tables.get("groups", "billing")!, "verdict");
   expect(verdict()).toBe("stalled");
   publish(at, [4]);
@@ -280,7 +288,6 @@ test("an unassigned partition with any lag is never caught up", () => {
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
     lag: 6,
     verdict: "stopped",
-    level: "warning",
   });
   stop();
 });
@@ -354,7 +361,7 @@ test("a group whose coordinator is down has no coordinator", () => {
   });
 });
 
-test("V13 offsets of a topic that the members no longer subscribe to count as lag, but not for the health", () => {
+test("PB120 offsets of a topic that the members no longer subscribe to count as lag, but not for the health", () => {
   const at = cluster();
   position(at, 0, 0, 700);
   publish(at, [6], { invoices: [] });
@@ -367,21 +374,7 @@ test("V13 offsets of a topic that the members no longer subscribe to count as la
   });
 });
 
-test("V13 a topic without subscribers is not left over while the problem list reports its stop", () => {
-  const at = cluster();
-  const alarms = [{ status: "stopped", level: "warning", topic: "orders", partitions: [0] }];
-  at.live.problems = { second: () => {}, groupAlarms: () => alarms } as unknown as LiveCluster["problems"];
-  position(at, 0, 0, 700);
-  publish(at, [6], { invoices: [] });
-  at.pass(5_000);
-  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
-    verdict: "stopped",
-    level: "warning",
-    verdict_text: expect.stringMatching(/^Stopped: lag of 694 offsets on orders-0, and no member is assigned to it/),
-  });
-});
-
-test("V14 a committed offset that stays past the end is named", () => {
+test("PB121 a committed offset that stays past the end is named", () => {
   const at = cluster();
   position(at, 0, 0, 15);
   publish(at, [500]);
@@ -408,3 +401,29 @@ test("a broker behind a gateway tracks its groups only once a view needs them", 
   at.live.watch({ kind: "groups" });
   expect(groupColumns.fields(tables.get("groups", "billing")!)).toMatchObject({ lag: 7 });
 });
+
+test("PB119: a broker behind a gateway reports the lag, and no health", () => {
+  const at = cluster({ isLazy: true });
+  for (const kind of ["problems", "groups"] as const) at.live.watch({ kind });
+  at.live.watch({ kind: "group", group: "billing" });
+  position(at, 0, 0, 10);
+  publish(at, [10], { orders: [0] });
+  at.pass(1_000);
+  const row = groupColumns.fields(at.live.tables.get("groups", "billing")!);
+  expect(row).toMatchObject({ lag: 0, verdict: "unknown", verdict_text: expect.stringContaining("the gateway") });
+  expect(groupPartitionColumns.get(at.live.tables.snapshot("group_partitions")[0]!, "verdict")).toBe("unknown");
+});
+
+test.each([{ kind: "groups" }, { kind: "group", group: "billing" }] as const)(
+  "PB119: the view %j starts rules that run only while they are in use, and has a health at once",
+  (view) => {
+    const at = cluster({ isAlwaysOn: false });
+    const verdict = () => groupColumns.get(at.live.tables.get("groups", "billing")!, "verdict");
+    position(at, 0, 0, 10);
+    publish(at, [10], { orders: [0] });
+    at.pass(1_000);
+    expect(verdict()).toBe("unknown");
+    at.live.watch(view);
+    expect(verdict()).toBe("caught_up");
+  },
+);

@@ -6,20 +6,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import {
   isLeftOver,
   isRebalancing,
-  type GroupFields,
   groupColumns,
   groupPartitionColumns,
   groupPartitionKey,
-  evaluatePartition,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
-  type LagSample,
   type LiveTables,
-  type PartitionHealth,
-  type PartitionReader,
   partitionOfGroup,
   type ViewSpec,
-  withAlarms,
   type GroupLagSample,
 } from "@vitrine/api";
 import {
@@ -43,10 +37,11 @@ import {
   type TopicProgress,
 } from "./group-reads.ts";
 import type { GroupSchedule } from "./group-schedule.ts";
-import { groupFields, type GroupSummaryParts, infoOf, noGroup } from "./group-summary.ts";
+import { type GroupSummary, type GroupSummaryParts, infoOf, noGroup, summarize } from "./group-summary.ts";
 import { LagSamples } from "./lag-samples.ts";
+import { type Assignment, type LagSample, type LagTrend, measureTrend, noTrend } from "./lag-trend.ts";
 import type { MemberFetches } from "./member-fetches.ts";
-import { isPastTheEnd, mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
+import { mayBeMarkers, partitionFields, type PartitionProgress } from "./partition-progress.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
 export interface GroupRowsParts extends GroupSummaryParts {
@@ -58,6 +53,8 @@ export interface GroupRowsParts extends GroupSummaryParts {
   /** The time since each broker's last report. */
   readonly ages: () => ReadonlyMap<NodeId, number>;
   readonly errors: ContainedErrors;
+  readonly leaderOf: (topic: string, partition: number) => NodeId;
+  readonly isBehindGateway: boolean;
 }
 
 interface GroupPartition {
@@ -71,7 +68,7 @@ interface GroupPartition {
 }
 
 /**
- * The update interval without viewers, as needed for health samples. A round over 40,000 partitions costs 0.13 CPU
+ * The update interval without viewers, as needed for lag samples. A round over 40,000 partitions costs 0.13 CPU
  * seconds.
  */
 const UNWATCHED_MS = 5_000;
@@ -167,7 +164,8 @@ export class GroupRows {
     const unknown = new Map<string, Set<number>>();
     const show = (group: TrackedGroup) => {
       const progress = this.#groupProgress(group, nowMs);
-      const fields = this.#showGroup(group, progress, nowMs);
+      const summary = this.#showGroup(group, progress, nowMs);
+      const { fields } = summary;
       const isViewed = isListViewed || this.#watched.has(group.id);
       for (const at of progress) {
         const key = groupPartitionKey(at.topic, at.partition, group.id);
@@ -178,7 +176,7 @@ export class GroupRows {
       }
       if (sample && !this.#isDormant(group))
         this.#remember(group.id, [nowMs, fields.lag, fields.lag_s, fields.behind_s]);
-      if (this.#watched.has(group.id)) this.#showPartitions(group, progress, fields);
+      if (this.#watched.has(group.id)) this.#showPartitions(group, progress, summary);
     };
     for (const group of isRound ? [...schedule.active(), ...dormant] : dormant)
       this.#contained(group.id, () => show(group));
@@ -242,8 +240,8 @@ export class GroupRows {
       return;
     }
     const progress = this.#groupProgress(group, nowMs);
-    const fields = this.#showGroup(group, progress, nowMs);
-    if (this.#watched.has(id)) this.#showPartitions(group, progress, fields);
+    const summary = this.#showGroup(group, progress, nowMs);
+    if (this.#watched.has(id)) this.#showPartitions(group, progress, summary);
   }
 
   /** The clock has been set back, so no earlier sample can be compared with a new one (PB112). */
@@ -296,10 +294,8 @@ export class GroupRows {
       owners.delete(partitionKey(topic, partition));
       progress.push(this.#partitionProgress({ group, topic, partition, commit, owner, isUnsubscribed, nowMs }));
     };
-    const alarms = this.#parts.alarmsOf(group.id);
     for (const [topic, commits] of group.commits) {
-      const hasStopped = alarms?.some((alarm) => alarm.status === "stopped" && alarm.topic === topic) === true;
-      const isUnsubscribed = !hasStopped && isLeftOver(group.members, topic);
+      const isUnsubscribed = isLeftOver(group.members, topic);
       for (const [partition, commit] of commits) add(topic, partition, commit, isUnsubscribed);
     }
     const { protocol_type: protocolType, state } = group.fields;
@@ -310,7 +306,7 @@ export class GroupRows {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
     }
-    return withAlarms(progress, alarms);
+    return progress;
   }
 
   /** A leader whose reports do not arrive still accepts writes, so its end offset holds only for its last report. */
@@ -336,13 +332,10 @@ export class GroupRows {
     const backlog = lag && this.#parts.ends.hasOnlyAborted(query, bounds) ? 0 : lag;
     // After an offset out of range, KafkaJS commits -2. Like -1, that is no position, so neither is behind the other.
     const sample = { atMs: nowMs, committed: Math.max(-1, committed ?? -1), lag: backlog ?? 0 };
-    const isPastEnd = isPastTheEnd({ topic, partition, commit, end: bounds.end }, this.#parts.leaderOf);
+    const pastEnd = this.#pastEnd(at, committed, bounds.end);
     // Such an offset is no position in this log, so neither the jump to it nor the return from it is progress.
-    if (isPastEnd) this.#samples.restart(key);
-    const health: PartitionHealth =
-      lag === null || isUnsubscribed || isPastEnd
-        ? { verdict: isUnsubscribed ? "idle" : "unknown", rate: 0, lagRate: 0 }
-        : this.#sampledHealth(at, key, sample);
+    if (pastEnd) this.#samples.restart(key);
+    const trend = lag === null || pastEnd ? noTrend(assignmentOf(at)) : this.#sampledTrend(at, key, sample);
     if (backlog === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
     const time = backlog ? this.#times.timeOf(query, nowMs) : undefined;
     const lagS = backlog === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
@@ -350,21 +343,40 @@ export class GroupRows {
     if (!isDormant && ends.end !== null) appendTimes.note(topic, partition, ends.end, this.#endSeenMs(at));
     const behindS = lagS && appendTimes.timeLagS(query, lagS, owner !== null, nowMs);
     const lags = { lag, backlog, lagS, behindS };
-    return { topic, partition, commit, owner, ...bounds, ...lags, waitingFrom, health, isLeftOver: isUnsubscribed };
+    return {
+      topic,
+      partition,
+      commit,
+      owner,
+      ...bounds,
+      ...lags,
+      waitingFrom,
+      trend,
+      pastEnd,
+      isLeftOver: isUnsubscribed,
+    };
   }
 
-  #sampledHealth({ group, topic, partition, owner }: GroupPartition, key: string, sample: LagSample): PartitionHealth {
-    if (this.#isDormant(group)) return evaluatePartition([sample], "unassigned");
+  /** The end offset of a partition without a leader may be outdated, so no commit is past it. */
+  #pastEnd({ topic, partition }: GroupPartition, committed: number | null, end: number | null) {
+    if (committed === null || end === null || committed <= end) return null;
+    return this.#parts.leaderOf(topic, partition) >= 0 ? { committed, end } : null;
+  }
+
+  #sampledTrend(at: GroupPartition, key: string, sample: LagSample): LagTrend {
+    const { group, topic, partition } = at;
+    if (this.#isDormant(group)) return measureTrend([sample], "unassigned");
     const topicId = this.#parts.ends.topicIdOf(topic);
     const reads = group.members.length === 0 ? this.#reads.get(group.id) : undefined;
     const before = reads?.find((read) => read.topic === topic)?.commits?.get(partition);
     if (before && before.offset > sample.committed)
       this.#samples.startAt(key, { ...sample, committed: before.offset }, topicId);
-    return this.#samples.evaluate(key, sample, readerOf(group, owner), topicId);
+    return this.#samples.measure(key, sample, assignmentOf(at), topicId);
   }
 
-  #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
-    const fields = groupFields(this.#parts, group, progress, nowMs);
+  #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupSummary {
+    const summary = summarize(this.#parts, group, progress, nowMs);
+    const { fields } = summary;
     this.#parts.tables.set("groups", group.id, groupColumns.row(fields));
     this.#reads.set(group.id, groupReads(group, progress));
     this.#hasNewReads = true;
@@ -374,24 +386,21 @@ export class GroupRows {
     const awaitsReport =
       fields.coordinator < 0 || (!this.#parts.isBehindGateway && progress.some(({ end }) => end === null));
     this.#parts.schedule.visited(group, isDormant && !awaitsReport);
-    return fields;
+    return summary;
   }
 
-  #showPartitions(group: TrackedGroup, progress: readonly PartitionProgress[], fields: GroupFields): void {
+  #showPartitions(group: TrackedGroup, progress: readonly PartitionProgress[], summary: GroupSummary): void {
     const { tables, leaderOf } = this.#parts;
     const retained = new Set<string>();
-    for (const at of progress) {
+    for (const [index, at] of progress.entries()) {
       const key = groupPartitionKey(at.topic, at.partition, group.id);
       retained.add(key);
       this.#shown.add(key);
-      tables.set(
-        "group_partitions",
-        key,
-        groupPartitionColumns.row(partitionFields(at, leaderOf(at.topic, at.partition))),
-      );
+      const fields = partitionFields(at, summary.statuses[index]!, leaderOf(at.topic, at.partition));
+      tables.set("group_partitions", key, groupPartitionColumns.row(fields));
     }
     this.#clearPartitions(group.id, retained);
-    tables.setInfo(`group:${group.id}`, infoOf(group, fields, this.#history.get(group.id) ?? []));
+    tables.setInfo(`group:${group.id}`, infoOf(group, summary.fields, this.#history.get(group.id) ?? []));
   }
 
   #clearPartitions(id: string, retained: ReadonlySet<string>): void {
@@ -403,7 +412,7 @@ export class GroupRows {
   }
 }
 
-function readerOf({ fields }: TrackedGroup, owner: PartitionProgress["owner"]): PartitionReader {
+function assignmentOf({ group, owner }: GroupPartition): Assignment {
   if (owner !== null) return "member";
-  return isRebalancing(fields.state) ? "changing" : "unassigned";
+  return isRebalancing(group.fields.state) ? "changing" : "unassigned";
 }

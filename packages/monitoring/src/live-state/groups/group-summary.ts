@@ -1,27 +1,19 @@
 /** Sums up a group's partitions as its row in `groups`, with its health, and as the header of its own view. */
-import {
-  isUnavailable,
-  type GroupAlarm,
-  type GroupFields,
-  type GroupViewInfo,
-  evaluateGroup,
-  MEMBERS_SHOWN,
-  TOPICS_SHOWN,
-} from "@vitrine/api";
+import { isUnavailable, type GroupFields, type GroupViewInfo, MEMBERS_SHOWN, TOPICS_SHOWN } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { NodeTracker } from "../nodes/node-tracker.ts";
 import type { TrackedGroup } from "./group-tracker.ts";
 import type { GroupEnds } from "./group-ends.ts";
-import { isPastTheEnd, type PartitionProgress } from "./partition-progress.ts";
+import { type GroupHealth, type MeasuredGroup, notEvaluated } from "./measured-group.ts";
+import type { PartitionProgress } from "./partition-progress.ts";
 
 export interface GroupSummaryParts {
   readonly ends: GroupEnds;
-  readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
-  readonly isBehindGateway?: boolean;
+  /** Undefined if this server evaluates no problem list. */
+  readonly healthOf: (group: MeasuredGroup) => GroupHealth | undefined;
   /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
   readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
-  readonly leaderOf: (topic: string, partition: number) => NodeId;
 }
 
 const OFFSETS_TOPIC = "__consumer_offsets";
@@ -40,14 +32,38 @@ export function reachableCoordinator(
   return state !== null && isUnavailable(state) ? -1 : leader;
 }
 
-export function groupFields(
+/** A group's row, and the statuses of its partitions in the order of `progress`. */
+export interface GroupSummary {
+  readonly fields: GroupFields;
+  readonly statuses: GroupHealth["statuses"];
+}
+
+export function summarize(
   parts: GroupSummaryParts,
   { id, fields, members, node, commits: offsets }: TrackedGroup,
   progress: readonly PartitionProgress[],
   nowMs: number,
-): GroupFields {
+): GroupSummary {
+  const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
+  const commitMs = Math.max(0, ...commits) || null;
+  const topics = [...new Set(progress.map((at) => at.topic))].sort();
+  const coordinator = parts.coordinatorOf(fields.coordinator_partition, node);
+  const selfAssigned = fields.protocol_type === "" ? topics : [];
+  const measured: MeasuredGroup = {
+    id,
+    state: fields.state,
+    stateSinceMs: fields.state_since,
+    members: members.length,
+    hasCoordinator: coordinator >= 0,
+    partitions: progress,
+    omitted: selfAssigned.flatMap((topic) => [...parts.ends.unreadPartitions(topic, offsets.get(topic))]).length,
+    commitMs,
+    hasCommits: commits.length > 0,
+    nowMs,
+  };
+  const health = parts.healthOf(measured) ?? notEvaluated(measured);
   const lags = progress.flatMap((at) => at.lag ?? []);
-  const hasPartitions = progress.length > 0 || parts.alarmsOf(id)?.some((one) => one.partitions.length > 0);
+  const hasPartitions = progress.length > 0 || health.hasUnmeasuredLag;
   const lag = hasPartitions && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
   // Null if any timestamp is unknown, because that partition may have the largest time lag.
   const longest = (field: "lagS" | "behindS") => {
@@ -58,38 +74,7 @@ export function groupFields(
     (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
     null,
   );
-  const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
-  const commitMs = Math.max(0, ...commits) || null;
-  const topics = [...new Set(progress.map((at) => at.topic))].sort();
-  const coordinator = parts.coordinatorOf(fields.coordinator_partition, node);
-  const selfAssigned = fields.protocol_type === "" ? topics : [];
-  const health = evaluateGroup({
-    state: fields.state,
-    members: members.length,
-    coordinator,
-    stateSinceMs: fields.state_since,
-    alarms: parts.alarmsOf(id),
-    isBehindGateway: parts.isBehindGateway,
-    partitions: progress
-      .filter((at) => !at.isLeftOver)
-      .map((at) => ({
-        ...at.health,
-        name: partitionKey(at.topic, at.partition),
-        lag: at.backlog,
-        member: at.owner?.member_id,
-      })),
-    pastEnd: progress
-      .filter((at) => isPastTheEnd(at, parts.leaderOf))
-      .map((at) => ({ name: partitionKey(at.topic, at.partition), committed: at.commit!.offset, end: at.end! })),
-    leftOver: progress.filter((at) => at.isLeftOver),
-    abortedLag: progress.reduce((sum, at) => sum + (at.backlog === 0 && !at.isLeftOver ? (at.lag ?? 0) : 0), 0),
-    omitted: selfAssigned.flatMap((topic) => [...parts.ends.unreadPartitions(topic, offsets.get(topic))]).length,
-    lag,
-    commitMs,
-    hasCommits: commits.length > 0,
-    nowMs,
-  });
-  return {
+  const row: GroupFields = {
     id,
     state: fields.state,
     state_since: fields.state_since,
@@ -113,8 +98,9 @@ export function groupFields(
     // A flat copy. The text was concatenated, and would retain each of its parts.
     verdict_text: JSON.parse(JSON.stringify(health.text)) as string,
     drain_s: health.drainS,
-    blocked_by: health.blockedBy ?? null,
+    blocked_by: health.blockedBy,
   };
+  return { fields: row, statuses: health.statuses };
 }
 
 export function infoOf(group: TrackedGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {

@@ -1,15 +1,9 @@
-import {
-  evaluatePartition,
-  groupOfPartitionKey,
-  type LagSample,
-  type PartitionHealth,
-  type PartitionReader,
-  isOldestExpired,
-} from "@vitrine/api";
+import { groupOfPartitionKey } from "@vitrine/api";
+import { type Assignment, isOldestExpired, type LagSample, type LagTrend, measureTrend } from "./lag-trend.ts";
 
 /** The interval between retained samples. The newest sample is always current. */
 const SAMPLE_MS = 5_000;
-/** The limit on sampled partitions over all groups. Others are evaluated from their current sample only. */
+/** The limit on sampled partitions over all groups. Others are measured from their current sample only. */
 const PARTITIONS_MAX = 20_000;
 
 interface Series {
@@ -18,14 +12,14 @@ interface Series {
   readonly samples: LagSample[];
 }
 
-/** The last minute of lag samples for each group and partition, used for the health status. */
+/** The last minute of lag samples for each group and partition. */
 export class LagSamples {
   readonly #byKey = new Map<string, Series>();
 
-  /** Adds a sample, and evaluates the partition's health. */
-  evaluate(key: string, now: LagSample, reader: PartitionReader, topicId = ""): PartitionHealth {
+  /** Adds a sample, and measures the partition's trend. */
+  measure(key: string, now: LagSample, assignment: Assignment, topicId = ""): LagTrend {
     let series = this.#byKey.get(key);
-    if (series === undefined && this.#byKey.size >= PARTITIONS_MAX) return evaluatePartition([now], reader);
+    if (series === undefined && this.#byKey.size >= PARTITIONS_MAX) return measureTrend([now], assignment);
     // An offset that was deleted, alone or with its topic, has not moved backwards.
     const isDeleted = now.committed < 0 && (series?.samples.at(-1)?.committed ?? -1) >= 0;
     if (series?.topicId !== topicId || isDeleted) this.#byKey.set(key, (series = { topicId, samples: [] }));
@@ -35,9 +29,9 @@ export class LagSamples {
     // Within an interval, the newest sample replaces the last one, unless that would hide a rewind.
     const replaces = last !== undefined && before !== undefined && now.atMs - before.atMs < SAMPLE_MS;
     if (replaces && now.committed >= last.committed) samples.pop();
-    samples.push({ ...now, isUnassigned: reader === "unassigned" });
-    while (isOldestExpired(samples, reader)) samples.shift();
-    return evaluatePartition(samples, reader);
+    samples.push({ ...now, isUnassigned: assignment === "unassigned" });
+    while (isOldestExpired(samples, assignment)) samples.shift();
+    return measureTrend(samples, assignment);
   }
 
   /** Gives an unsampled partition the offset from which it was rewound. */

@@ -18,7 +18,7 @@ function keepingUp() {
   return { ...scene, consumer, partition };
 }
 
-test.each(["before", "after", "never"])("V1: a recreated topic is no rewind (offsets seen deleted: %s)", (order) => {
+test.each(["before", "after", "never"])("PB115: a recreated topic is no rewind (offsets seen deleted: %s)", (order) => {
   const { engine, live, consumer, partition } = keepingUp();
   const verdicts = new Set<string>();
   const second = (end: number) => {
@@ -45,21 +45,21 @@ test.each(["before", "after", "never"])("V1: a recreated topic is no rewind (off
   expect(partition()).toMatchObject({ verdict: "caught_up", committed: 40, rate: expect.closeTo(2, 0) });
 });
 
-test("V1: deleted offsets are no rewind", () => {
+test("PB115: deleted offsets are no rewind", () => {
   const { live, pass, consumer } = keepingUp();
   live.groups.gone(1, "commits", "orders/billing");
   pass(1);
   expect(consumer.row().verdict).not.toBe("rewound");
 });
 
-test("V1: after a rewind, the rate counts from there", () => {
+test("PB115: after a rewind, the rate counts from there", () => {
   const { pass, consumer, partition } = keepingUp();
   let offset = 0;
   pass(20, () => consumer.commit((offset += 10), offset));
   expect(partition()).toMatchObject({ verdict: "rewound", rate: expect.closeTo(10, -0.5) });
 });
 
-test("V1: a group that is reset to the start and then to the end is neither rewound nor consuming", () => {
+test("PB115: a group that is reset to the start and then to the end is neither rewound nor consuming", () => {
   const { live, pass, consumer } = keepingUp();
   consumer.leave();
   pass(15);
@@ -73,7 +73,7 @@ test("V1: a group that is reset to the start and then to the end is neither rewo
   expect(consumer.row()).toMatchObject({ lag: 0, verdict_text: "Idle: no consumers and no lag" });
 });
 
-test("V14: a jump past the end is neither keeping up nor progress", () => {
+test("PB121: a jump past the end is neither keeping up nor progress", () => {
   const { pass, consumer, partition } = keepingUp();
   consumer.commit(5_000, 1_030);
   pass(5);
@@ -83,7 +83,7 @@ test("V14: a jump past the end is neither keeping up nor progress", () => {
   expect(partition()).toMatchObject({ verdict: "caught_up", rate: expect.closeTo(1, 0) });
 });
 
-test("V1: nor is the -2 that KafkaJS then commits, which means the earliest offset", () => {
+test("PB115: nor is the -2 that KafkaJS then commits, which means the earliest offset", () => {
   const { live, pass, consumer } = keepingUp();
   live.groups.gone(1, "commits", "orders/billing");
   pass(1);

@@ -1,40 +1,27 @@
 /** A group's current progress in one partition. */
-import type { GroupPartitionFields, PartitionHealth } from "@vitrine/api";
+import type { GroupPartitionFields, GroupStatus } from "@vitrine/api";
 import { MARKER_LAG_MAX, type NodeId } from "@vitrine/core";
 import type { TrackedCommit } from "./group-tracker.ts";
+import type { MeasuredPartition } from "./measured-group.ts";
 
-export interface PartitionProgress {
-  readonly topic: string;
-  readonly partition: number;
+export interface PartitionProgress extends MeasuredPartition {
   readonly commit: TrackedCommit | null;
   readonly owner: { readonly member_id: string; readonly client_id: string } | null;
   readonly logStart: number | null;
   readonly end: number | null;
-  readonly lag: number | null;
-  /** The lag, but 0 if it holds only aborted records. */
-  readonly backlog: number | null;
   readonly waitingFrom: number | null;
   readonly lagS: number | null;
   readonly behindS: number | null;
-  readonly health: PartitionHealth;
-  readonly isLeftOver: boolean;
 }
 
 /** Such a lag is checked even without a viewer. */
-export function mayBeMarkers({ backlog, health: { verdict } }: PartitionProgress): boolean {
-  // An aborted transaction of any size holds the offset back without a problem, which leaves the status unknown.
-  return !!backlog && (verdict === "unknown" || (backlog <= MARKER_LAG_MAX && verdict !== "caught_up"));
+export function mayBeMarkers({ backlog, trend: { reader, pace } }: PartitionProgress): boolean {
+  if (!backlog || pace === "current" || pace === "late") return false;
+  // An aborted transaction of any size holds a member's offset back, so that no commit shows its pace.
+  return backlog <= MARKER_LAG_MAX || (reader === "member" && pace === "unknown");
 }
 
-/** Whether the committed offset is beyond the end offset. That of a partition without a leader may be outdated. */
-export function isPastTheEnd(
-  { topic, partition, commit, end }: Pick<PartitionProgress, "topic" | "partition" | "commit" | "end">,
-  leaderOf: (topic: string, partition: number) => NodeId,
-): boolean {
-  return commit !== null && end !== null && commit.offset > end && leaderOf(topic, partition) >= 0;
-}
-
-export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPartitionFields {
+export function partitionFields(at: PartitionProgress, verdict: GroupStatus, leader: NodeId): GroupPartitionFields {
   return {
     topic: at.topic,
     p: at.partition,
@@ -48,8 +35,8 @@ export function partitionFields(at: PartitionProgress, leader: NodeId): GroupPar
     client_id: at.owner?.client_id ?? null,
     commit_ts: at.commit?.commitMs || null,
     metadata: at.commit?.metadata ?? "",
-    rate: Math.round(at.health.rate * 10) / 10,
-    verdict: at.health.verdict,
+    rate: Math.round(at.trend.rate * 10) / 10,
+    verdict,
     leader,
   };
 }

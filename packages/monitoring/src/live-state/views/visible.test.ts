@@ -1,6 +1,7 @@
-import { evaluateGroup, groupColumns, LiveTables, transactionColumns, type ViewSpec } from "@vitrine/api";
+import { groupColumns, LiveTables, transactionColumns, type ViewSpec } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test, vi } from "vitest";
+import { alarm, healthOf, trending } from "../../../test/measured-groups.ts";
 import { ViewEngine } from "../../../test/view-engine.ts";
 import { LiveCluster } from "../live-cluster.ts";
 import { ViewHub, type ViewMessage, type ViewSink } from "./view-hub.ts";
@@ -40,16 +41,8 @@ test.each([
   ["secret-2/0", "on 1 partition,"],
   ["orders-2/0", "on orders-2-0,"],
 ])("a group's status names partition %s only if its topic is visible", (name, expected) => {
-  const { text } = evaluateGroup({
-    state: "Stable",
-    stateSinceMs: 0,
-    coordinator: 1,
-    members: 1,
-    lag: 7,
-    commitMs: 0,
-    nowMs: 0,
-    partitions: [{ name, lag: 7, verdict: "stalled", rate: 0, lagRate: 0 }],
-  });
+  const topic = name.split("/")[0]!;
+  const { text } = healthOf([{ ...trending(7, {}), topic }], [{ ...alarm("stalled", "warning", 0), topic }]);
   const tables = new LiveTables();
   tables.set("groups", "g", groupColumns.patch([], { id: "g", topics: [], worst: name, verdict_text: text }));
   expect(JSON.stringify(viewQuery(tables, { kind: "groups" }, null, restricted).snapshot())).toContain(expected);

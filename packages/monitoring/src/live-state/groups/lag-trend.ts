@@ -1,9 +1,8 @@
 /**
- * A group's health status on one partition, based on how the committed and end offsets moved in the last minute (V1 to
- * V6). Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The status therefore
- * depends on averages and on how long ago the end offset was at the group's current position.
+ * Measures how a group's committed offset and lag moved on one partition in the last minute (PB115). It judges nothing.
+ * Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The pace therefore depends on
+ * averages, and on how long ago the end offset was at the group's current position.
  */
-import type { GroupStatus } from "./health-status.ts";
 
 export interface LagSample {
   readonly atMs: number;
@@ -14,113 +13,105 @@ export interface LagSample {
   readonly isUnassigned?: boolean;
 }
 
-/** The period of samples that a health status is based on. */
-export const HEALTH_WINDOW_MS = 60_000;
+const WINDOW_MS = 60_000;
 /** Covers two commits at the longest default interval, which is Kafka Connect's. */
-const HEALTH_WINDOW_MAX_MS = 150_000;
+const WINDOW_MAX_MS = 150_000;
 /** The minimum span of samples needed to detect a trend. */
 const TREND_SPAN_MS_MIN = 10_000;
 /** A commit this recent indicates an active consumer. It is twice the default auto-commit interval. */
-export const COMMITTING_MS = 10_000;
+const COMMITTING_MS = 10_000;
 /** A consumer at most this far behind the end is caught up. It is three times the default auto-commit interval. */
 const CAUGHT_UP_MS = 15_000;
 /** The default auto-commit interval, plus the delay until a commit is reported. */
 const SAWTOOTH_MS = 6_000;
-/** A consumer is stalled after this long without a commit, or twice its observed commit interval if that is longer. */
-const STALLED_MS = 30_000;
+/** After this long without a commit, or twice the commit interval if that is longer, the averages are out of date. */
+const OUTDATED_MS = 30_000;
 
 /** Whether a partition is assigned to a member, unassigned, or being reassigned. */
-export type PartitionReader = "member" | "unassigned" | "changing";
+export type Assignment = "member" | "unassigned" | "changing";
 
-export interface PartitionHealth {
-  readonly verdict: GroupStatus;
+/**
+ * current: only recent records wait. late: older ones do, but only because the commits are rare. shrinking, steady: it
+ * is further behind, and its lag falls or does not. unknown: it has no reader or recent commits, or was rewound.
+ */
+type Pace = "current" | "late" | "shrinking" | "steady" | "unknown";
+
+export interface LagTrend {
+  /** standalone: it is unassigned, but commits continue. */
+  readonly reader: "member" | "standalone" | "changing" | "none";
+  readonly pace: Pace;
+  readonly hasRewound: boolean;
   /** Records committed per second over the window. */
   readonly rate: number;
   /** Change in lag per second, between the averages of the window's two halves. Negative if the lag is shrinking. */
   readonly lagRate: number;
-  /** It makes no progress while the group drains others. It may be waiting for its turn, or be paused. */
-  readonly isWaiting?: boolean;
-  /** It counts as caught up only because its offset rarely moves. */
-  readonly isLate?: boolean;
 }
 
-/** `samples` are ordered oldest first, and the last one is current. */
-export function evaluatePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
-  const whole = evaluateSamples(samples, reader);
-  if (!["growing", "behind", "draining"].includes(whole.verdict)) return whole;
+/** Of a partition that cannot be sampled. */
+export function noTrend(assignment: Assignment): LagTrend {
+  const reader = assignment === "unassigned" ? "none" : assignment;
+  return { reader, pace: "unknown", hasRewound: false, rate: 0, lagRate: 0 };
+}
+
+/** `samples` are ordered oldest first, and the last one is current. There is at least one. */
+export function measureTrend(samples: readonly LagSample[], assignment: Assignment): LagTrend {
+  const whole = measure(samples, assignment);
+  if (whole.pace !== "shrinking" && whole.pace !== "steady") return whole;
   // After a burst or a pause, the samples before the highest lag say nothing about the time remaining.
   const peak = samples.reduce((most, { lag }, at) => (lag >= samples[most]!.lag ? at : most), 0);
   const sincePeak = samples.slice(peak);
   if (peak === 0 || commitsIn(sincePeak).count < 2) return whole;
-  const recent = evaluateSamples(sincePeak, reader);
-  return recent.verdict === "draining" ? { ...recent, rate: whole.rate } : whole;
+  const recent = measure(sincePeak, assignment);
+  return recent.pace === "shrinking" ? { ...recent, rate: whole.rate } : whole;
 }
 
 /** Whether the oldest sample is no longer needed. A member that commits rarely needs more than the usual window. */
-export function isOldestExpired(samples: readonly LagSample[], reader: PartitionReader): boolean {
+export function isOldestExpired(samples: readonly LagSample[], assignment: Assignment): boolean {
   const ageMs = samples.length > 2 ? samples.at(-1)!.atMs - samples[1]!.atMs : 0;
-  if (ageMs < HEALTH_WINDOW_MS) return false;
-  if (reader !== "member" || ageMs >= HEALTH_WINDOW_MAX_MS || samples[1]!.lag + samples[0]!.lag === 0) return true;
+  if (ageMs < WINDOW_MS) return false;
+  if (assignment !== "member" || ageMs >= WINDOW_MAX_MS || samples[1]!.lag + samples[0]!.lag === 0) return true;
   return commitsIn(samples.slice(1)).count >= 2 || commitsIn(samples).hasRewound;
 }
 
-function evaluateSamples(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
-  const first = samples[0];
-  const last = samples.at(-1);
-  if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
-  const spanMs = last.atMs - first.atMs;
-  // A new group's starting offset is unknown, so its rate is measured from its first commit. A rewind would cancel the
-  // progress that follows it, so the rate starts again there.
+function measure(samples: readonly LagSample[], assignment: Assignment): LagTrend {
+  const commits = commitsIn(samples);
+  const { hasRewound } = commits;
+  const last = samples.at(-1)!;
+  const reader = assignment !== "unassigned" ? assignment : isCommitting(commits, last.atMs) ? "standalone" : "none";
+  const slope = slopeOf(samples);
+  // A group that has caught up again, or was then reset to the end, has nothing left to repeat.
+  const hasPace = (reader === "member" || reader === "standalone") && (!hasRewound || last.lag === 0);
+  const pace = hasPace ? paceOf(samples, commits, slope) : "unknown";
+  return { reader, pace, hasRewound, rate: reader === "none" ? 0 : rateOf(samples), lagRate: slope.perSecond };
+}
+
+/**
+ * A new group's starting offset is unknown, so its rate is measured from its first commit. A rewind would cancel the
+ * progress that follows it, so the rate starts again there.
+ */
+function rateOf(samples: readonly LagSample[]): number {
+  const last = samples.at(-1)!;
   const rewound = samples.findLast(({ committed }, at) => committed < (samples[at - 1]?.committed ?? -1));
   const start = rewound ?? samples.find(({ committed }) => committed >= 0) ?? last;
   const measuredMs = last.atMs - start.atMs;
-  const rate = measuredMs <= 0 ? 0 : Math.max(0, ((last.committed - start.committed) * 1_000) / measuredMs);
-  const trend = trendOf(samples);
-  const commits = commitsIn(samples);
-  const isRead = reader !== "unassigned" || isCommitting(commits, last.atMs);
-  const verdict = statusOf(samples, { first, last, spanMs, reader, isRead, commits, trend });
-  const isLate = verdict === "caught_up" && last.lag > 0 && behindMs(samples, last) > CAUGHT_UP_MS;
-  return { verdict, rate: isRead ? rate : 0, lagRate: trend.perSecond, ...(isLate && { isLate }) };
+  return measuredMs <= 0 ? 0 : Math.max(0, ((last.committed - start.committed) * 1_000) / measuredMs);
 }
 
-interface Trend {
-  /** The average lag in the newer half of the window minus that in the older half. */
-  readonly change: number;
-  readonly perSecond: number;
-}
-
-interface Window {
-  readonly first: LagSample;
-  readonly last: LagSample;
-  readonly spanMs: number;
-  readonly reader: PartitionReader;
-  /** Whether a member, or a standalone consumer that commits offsets, reads the partition. */
-  readonly isRead: boolean;
-  readonly commits: Commits;
-  readonly trend: Trend;
-}
-
-function statusOf(
-  samples: readonly LagSample[],
-  { first, last, spanMs, reader, isRead, commits, trend }: Window,
-): GroupStatus {
-  // A group that has caught up again, or was then reset to the end, has nothing left to repeat.
-  if (commits.hasRewound && last.lag > 0) return "rewound";
-  if (last.lag === 0) return isRead && reader !== "changing" ? "caught_up" : "idle";
-  if (reader === "changing") return "rebalancing";
-  if (!isRead) return "stopped";
+function paceOf(samples: readonly LagSample[], { lastMs, intervalMs }: Commits, slope: Slope): Pace {
+  const [first, last] = [samples[0]!, samples.at(-1)!];
+  if (last.lag === 0) return "current";
+  const waitedMs = behindMs(samples, last);
   // However rare the commits are, one that leaves over a minute of records unread is not keeping up.
-  const limitMs = Math.min(2 * commits.intervalMs, last.atMs - (commits.lastMs ?? 0) + HEALTH_WINDOW_MS + SAWTOOTH_MS);
-  const isRecent = behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, limitMs);
-  if (isRecent && !isLosingGround(samples)) return "caught_up";
-  if (spanMs < TREND_SPAN_MS_MIN) return "unknown";
-  if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.intervalMs)) return "stalled";
-  if (commits.lastMs === null) return first.lag === 0 ? "caught_up" : "unknown";
+  const limitMs = Math.min(2 * intervalMs, last.atMs - (lastMs ?? 0) + WINDOW_MS + SAWTOOTH_MS);
+  if (waitedMs <= Math.max(CAUGHT_UP_MS, limitMs) && !isLosingGround(samples))
+    return waitedMs <= CAUGHT_UP_MS ? "current" : "late";
+  const spanMs = last.atMs - first.atMs;
+  const hasRecentCommit = lastMs !== null && last.atMs - lastMs < Math.max(OUTDATED_MS, 2 * intervalMs);
+  if (spanMs < TREND_SPAN_MS_MIN || !hasRecentCommit) return "unknown";
   // The sawtooth's amplitude is the inflow between two commits. It can skew either average by up to half of that.
   const inflow = (last.committed + last.lag - Math.max(0, first.committed) - first.lag) / spanMs;
-  const tolerance = (inflow * Math.max(commits.intervalMs, CAUGHT_UP_MS / 3)) / 2;
-  if (Math.abs(trend.change) <= tolerance) return "behind";
-  return trend.change < 0 ? "draining" : "growing";
+  const tolerance = (inflow * Math.max(intervalMs, CAUGHT_UP_MS / 3)) / 2;
+  return slope.change < -Math.max(0, tolerance) ? "shrinking" : "steady";
 }
 
 /** Detects a standalone consumer. Two commits are required, because a single one may be an offset reset. */
@@ -184,7 +175,13 @@ function isLosingGround(samples: readonly LagSample[]): boolean {
   return steps >= 2 && rise >= amplitude;
 }
 
-function trendOf(samples: readonly LagSample[]): Trend {
+interface Slope {
+  /** The average lag in the newer half of the window minus that in the older half. */
+  readonly change: number;
+  readonly perSecond: number;
+}
+
+function slopeOf(samples: readonly LagSample[]): Slope {
   const [first, last] = [samples[0]!, samples.at(-1)!];
   const middleMs = (first.atMs + last.atMs) / 2;
   const older = average(samples.filter(({ atMs }) => atMs < middleMs));
