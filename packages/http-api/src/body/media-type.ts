@@ -1,4 +1,6 @@
 /** Parses the parts of a Content-Type header that routes use. */
+import { MIMEType } from "node:util";
+
 export interface MediaType {
   /** Lower case, without parameters; "" when there is none. */
   readonly name: string;
@@ -8,14 +10,14 @@ export interface MediaType {
 }
 
 export function mediaType(header = ""): MediaType {
+  // Most writes have no parameters, and `MIMEType` would take five times as long.
   if (!header.includes(";")) return { name: header.trim().toLowerCase(), charset: null, header: null };
-  const [name = "", ...parameters] = header.split(";");
-  const parameter = (wanted: string) => {
-    for (const part of parameters) {
-      const [, found, value] = /^([^\s=]+)="?([^"]+)"?$/.exec(part.trim()) ?? [];
-      if (found?.toLowerCase() === wanted) return value!.toLowerCase();
-    }
-    return null;
-  };
-  return { name: name.trim().toLowerCase(), charset: parameter("charset"), header: parameter("header") };
+  try {
+    const { essence, params } = new MIMEType(header);
+    const parameter = (name: string) => params.get(name)?.toLowerCase() || null;
+    return { name: essence, charset: parameter("charset"), header: parameter("header") };
+  } catch {
+    // Only a hook can see a malformed type: Fastify rejects it with 415 before the handler.
+    return { name: "", charset: null, header: null };
+  }
 }

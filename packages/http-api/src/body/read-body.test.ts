@@ -125,9 +125,14 @@ test("reading ends when the sender is idle, or the body is aborted or rejected",
 test.each([
   [" Text/CSV ", null, null],
   ['Text/CSV ; Header="Absent" ; CHARSET=UTF-8', "utf-8", "absent"],
-  ['text/csv; x charset=a; header="a"b;', null, null],
+  ['text/csv; x charset=a; header="";', null, null],
+  ['text/csv; name="a;charset=b"; header=present', null, "present"],
 ])("the content type %j is read without regard to case", (text, charset, header) => {
   expect(mediaType(text)).toEqual({ name: "text/csv", charset, header });
+});
+
+test("a malformed content type has no name", () => {
+  expect(mediaType("csv; charset=utf-8")).toEqual({ name: "", charset: null, header: null });
 });
 
 const CLOSED = { additionalProperties: false };
