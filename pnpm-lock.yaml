@@ -117,6 +117,9 @@ catalogs:
     '@types/compression':
       specifier: 1.8.1
       version: 1.8.1
+    '@types/negotiator':
+      specifier: 0.6.5
+      version: 0.6.5
     '@types/oidc-provider':
       specifier: 9.16.1
       version: 9.16.1
@@ -175,7 +178,7 @@ catalogs:
       specifier: 10.0.1
       version: 10.0.1
     eventsource-parser:
-      specifier: ^4.1.5
+      specifier: 4.1.5
       version: 4.1.5
     fast-check:
       specifier: 5.0.1
@@ -231,6 +234,9 @@ catalogs:
     mqtt-packet:
       specifier: 10.0.0
       version: 10.0.0
+    negotiator:
+      specifier: 1.1.0
+      version: 1.1.0
     node-rdkafka:
       specifier: 3.6.1
       version: 3.6.1
@@ -1070,7 +1076,13 @@ importers:
       fastify:
         specifier: 'catalog:'
         version: 5.12.10
+      negotiator:
+        specifier: 'catalog:'
+        version: 1.1.0
     devDependencies:
+      '@types/negotiator':
+        specifier: 'catalog:'
+        version: 0.6.5
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
@@ -3937,6 +3949,9 @@ packages:
   '@types/koa@3.0.6':
     resolution: {integrity: sha512-DE+pHreOjYRFbEFpbZ0uWADh2EW6j0iKJzCTvnuGMouq6LX4fUL5nXp5gUqkAAG0yZBLE/uNN06Gpip2dwjPrw==}
 
+  '@types/negotiator@0.6.5':
+    resolution: {integrity: sha512-MPOlB48mfWhoUlynY0ga7CFsXIPcH6vGPkjzXMn2p+4PH1QUyn2KPtw0hrLLmO6SaX4zse3X6h2x/083vveAlA==}
+
   '@types/node@26.6.13':
     resolution: {integrity: sha512-l6qJyZuwPMJlW/5niZzhnH9UW83NRSWXuEz3XsYuIzFVxIHuH0jiAS3MYjqazAndNeIQ8dcynx1RR413UOgn8A==}
 
@@ -5054,6 +5069,10 @@ packages:
   negotiator@0.6.5:
     resolution: {integrity: sha512-vW9jHoEh5h9LhFq1ty5UHkTKj41A4KXFxNhGt9NjLgftg+90zM0JztED16gRa9p+b/8R36ACwBTomlsQVgXnFQ==}
     engines: {node: '>= 0.6'}
+
+  negotiator@1.1.0:
+    resolution: {integrity: sha512-NMPBRMJgiQHjbd8phG3Vebdx4kZ1H121rbl5IkMqeOsahptB9BKo/d7oJ3zTXqTgagn2bWlNSXkh0QUGM31RYg==}
+    engines: {node: '>=18'}
 
   node-abort-controller@3.1.1:
     resolution: {integrity: sha512-AGK2yQKIjRuqnc6VkX2Xj5d+QW8xZ87pa1UK6yA6ouUyuxfHuMP6umE5QK7UmTeOAymo+Zx1Fxiuw9rVx8taHQ==}
@@ -8148,6 +8167,8 @@ snapshots:
       '@types/koa-compose': 3.2.9
       '@types/node': 26.6.13
 
+  '@types/negotiator@0.6.5': {}
+
   '@types/node@26.6.13':
     dependencies:
       undici-types: 8.9.0
@@ -9184,6 +9205,10 @@ snapshots:
       randexp: 0.4.6
 
   negotiator@0.6.5: {}
+
+  negotiator@1.1.0:
+    dependencies:
+      content-type: 2.1.0
 
   node-abort-controller@3.1.1: {}
 

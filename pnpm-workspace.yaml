@@ -39,6 +39,7 @@ catalog:
   "@types/better-sqlite3": 9.6.0
   "@types/big.js": 7.0.0
   "@types/compression": 1.8.1
+  "@types/negotiator": 0.6.5
   "@types/oidc-provider": 9.16.1
   "@types/pg": 8.23.1
   "@types/pngjs": 6.0.5
@@ -58,6 +59,7 @@ catalog:
   compression: 1.8.2
   cross-spawn: 8.0.0
   diff: 10.0.1
+  eventsource-parser: 4.1.5
   fast-check: 5.0.1
   fastify: 5.12.10
   gifenc: 1.0.3
@@ -76,6 +78,7 @@ catalog:
   minisearch: 7.3.1
   mqtt: 5.18.1
   mqtt-packet: 10.0.0
+  negotiator: 1.1.0
   node-rdkafka: 3.6.1
   oidc-provider: 9.17.0
   openid-client: 6.9.1
@@ -105,7 +108,6 @@ catalog:
   yaml: 2.9.1
   yazl: 3.3.1
   zustand: 5.1.2
-  eventsource-parser: ^4.1.5
 # The cloud key management SDKs are unused and would be most of the installation.
 overrides:
   "@confluentinc/schemaregistry>@aws-sdk/client-kms": "-"

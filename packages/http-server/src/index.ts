@@ -14,7 +14,7 @@ export * from "./security.ts";
 export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { jsonExpansion, parsedHeapBytes } from "./json-expansion.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
-export { acceptedType } from "./negotiation.ts";
+export { acceptedType, acceptsGzip } from "./negotiation.ts";
 export { PAGE_TOKEN_ROUTES, pageTokenHeaders, pageTokenLiveDenial, URL_TOKEN_ROUTES } from "./page-tokens.ts";
 export { routeName } from "./route-name.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";

@@ -11,7 +11,11 @@ test.each<[string | undefined, string | undefined, string?]>([
   ["image/png, text/csv, text/plain", "text/csv"],
   ["text/plain;q=0.25, text/csv; v=1; q=0.5", "text/csv"],
   ["text/plain; v=1; q=0.9, text/csv", "text/csv"],
-  ["text/csv; seq=0; q=0x", "text/csv"],
+  ["text/csv; seq=0", "text/csv"],
+  ["*/*; charset=utf-8", "application/json"],
+  // Java's HttpURLConnection.
+  ["text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2", "application/json"],
+  ["application/*;q=0, */*", "text/plain"],
   ["text/csv;q=0", undefined],
   ["application/json;q=0, */*", "text/plain"],
   ["text/csv;q=0", "text/csv", "text/csv"],

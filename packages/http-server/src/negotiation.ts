@@ -1,9 +1,11 @@
-/** Content negotiation by the Accept header. */
+/** Content negotiation by the Accept and Accept-Encoding headers. */
+import type { IncomingHttpHeaders } from "node:http";
+import Negotiator from "negotiator";
 
-interface Range {
-  readonly type: string;
-  readonly quality: number;
-}
+/** Each range is compared with each offered type, and a header has room for thousands. */
+const RANGES_MAX = 32;
+/** No offered type has parameters, so `application/json; charset=utf-8` would match none of them. */
+const PARAMETERS_BUT_WEIGHT = /;(?!\s*q=)[^;,]*/g;
 
 /**
  * One of `offered`, of which the first is the default; undefined if none is acceptable. A type named in the header
@@ -14,34 +16,18 @@ export function acceptedType<Type extends string>(
   offered: readonly Type[],
   override?: string,
 ): Type | undefined {
-  const ranges = parseAccept(header ?? "*/*");
-  const isWildcard = (range: Range) => range.type.endsWith("/*");
-  const named = ranges.filter((range) => !isWildcard(range));
-  const others = override === undefined ? ranges.filter(isWildcard) : parseAccept(override);
-  const allowed = offered.filter((offer) => !named.some(({ type, quality }) => type === offer && quality === 0));
-  return best(named, offered) ?? best(others, override === undefined ? allowed : offered);
+  const accept = negotiatorOf(header ?? "*/*");
+  const named = accept.mediaTypes().find((type) => offered.includes(type as Type));
+  return (named ?? (override === undefined ? accept : negotiatorOf(override)).mediaType([...offered])) as
+    | Type
+    | undefined;
 }
 
-function parseAccept(header: string): Range[] {
-  return header
-    .toLowerCase()
-    .split(",")
-    .slice(0, 32)
-    .map((part) => {
-      const [type, ...parameters] = part.split(";").map((piece) => piece.trim());
-      const q = parameters.map((piece) => /^q=([\d.]+)$/.exec(piece)?.[1]).find((value) => value !== undefined);
-      return { type: type ?? "", quality: q === undefined ? 1 : Number(q) };
-    })
-    .filter((range) => range.type !== "" && range.quality >= 0)
-    .toSorted((a, b) => b.quality - a.quality);
+function negotiatorOf(header: string): Negotiator {
+  const ranges = header.toLowerCase().split(",", RANGES_MAX).join();
+  return new Negotiator({ headers: { accept: ranges.replaceAll(PARAMETERS_BUT_WEIGHT, "") } });
 }
 
-function best<Type extends string>(ranges: readonly Range[], offered: readonly Type[]): Type | undefined {
-  for (const { type } of ranges.filter(({ quality }) => quality > 0)) {
-    const found = offered.find(
-      (offer) => type === "*/*" || offer === type || (type.endsWith("/*") && offer.startsWith(type.slice(0, -1))),
-    );
-    if (found !== undefined) return found;
-  }
-  return undefined;
+export function acceptsGzip(request: { readonly headers: IncomingHttpHeaders }): boolean {
+  return new Negotiator(request).encoding(["gzip"]) !== undefined;
 }

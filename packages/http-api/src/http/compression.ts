@@ -1,7 +1,8 @@
 /** Compresses large responses for clients that accept gzip. */
 import { once } from "node:events";
 import { constants, createGzip, gzip } from "node:zlib";
-import type { FastifyRequest, onSendHookHandler } from "fastify";
+import { acceptsGzip } from "@vitrine/http-server";
+import type { onSendHookHandler } from "fastify";
 import type { StreamReply } from "./stream-reply.ts";
 
 /** A smaller body fits in TCP's initial window, so compression would save no round trip. */
@@ -12,11 +13,6 @@ const RUNNING_MAX = 2;
 const OPTIONS = { level: constants.Z_BEST_SPEED, chunkSize: 128 * 1024 };
 
 let running = 0;
-
-export function acceptsGzip(request: FastifyRequest): boolean {
-  const accepted = String(request.headers["accept-encoding"] ?? "").split(",");
-  return accepted.some((coding) => /^\s*gzip\s*(?:;\s*q=(?!0(?:\.0*)?\s*$)|$)/i.test(coding));
-}
 
 const onSend: onSendHookHandler = (request, reply, payload, done) => {
   const isLarge =

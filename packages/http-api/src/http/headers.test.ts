@@ -1,9 +1,8 @@
 /** The rules for request headers, with examples from RFC 9110 and the CloudEvents HTTP binding. */
 import type { FastifyRequest } from "fastify";
-import { matchesTag } from "@vitrine/http-server";
+import { acceptsGzip, matchesTag } from "@vitrine/http-server";
 import { expect, test } from "vitest";
 import { attributesIn, attributesOut, eventsOfBatch } from "./cloud-events.ts";
-import { acceptsGzip } from "./compression.ts";
 import { checkIfMatch, tagOf } from "./if-match.ts";
 import { negotiate } from "./negotiation.ts";
 
@@ -34,9 +33,9 @@ test("If-Match compares strongly, and a failure carries the current tag", () => 
     );
 });
 
-test("gzip is used if any listed coding is gzip with a weight above 0", () => {
-  const accepted = ["gzip", "br, GZIP", "br;q=0, gzip;q=0.5", "gzip; q=0.001"];
-  const rejected = ["", "br", "gzip;q=0", "gzip;q=0.00, br", "x-gzip2"];
+test("gzip is used if the client gives it a weight above 0", () => {
+  const accepted = ["gzip", "br, GZIP", "br;q=0, gzip;q=0.5", "gzip; q=0.001", "*"];
+  const rejected = ["", "br", "gzip;q=0", "gzip;q=0.00, br", "x-gzip2", "*, gzip;q=0"];
   expect([...accepted, ...rejected].filter((value) => acceptsGzip(requestWith({ "accept-encoding": value })))).toEqual(
     accepted,
   );

@@ -1,5 +1,6 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
 import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply, throwProblem } from "@vitrine/api";
+import { acceptsGzip } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
 import Type from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
@@ -7,7 +8,7 @@ import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { hasVersion } from "../http/etag.ts";
-import { acceptsGzip, COMPRESSED_BYTES_MIN, writeCompressed } from "../http/compression.ts";
+import { COMPRESSED_BYTES_MIN, writeCompressed } from "../http/compression.ts";
 import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { takeTurn } from "../http/take-turn.ts";
