@@ -98,6 +98,7 @@ catalog:
   rolldown: 1.6.0
   snappy: 7.4.4
   stemmer: 2.0.1
+  string-width: 9.0.0
   strip-json-comments: 5.1.0
   sonner: 2.0.8
   tailwindcss: 4.3.7
