@@ -787,6 +787,9 @@ importers:
       compression:
         specifier: 'catalog:'
         version: 1.8.2
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 4.1.5
       gifenc:
         specifier: 'catalog:'
         version: 1.0.3
@@ -1365,6 +1368,9 @@ importers:
       '@types/big.js':
         specifier: 'catalog:'
         version: 7.0.0
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 4.1.5
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1

@@ -3,6 +3,7 @@ import { parseValue, valueJson } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { connect, type ConsumerRecord, latestStore } from "@vitrine/live-client/browser";
 import { openQueue } from "@vitrine/live-client/queues";
+import { EventSourceParserStream } from "eventsource-parser/stream";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { assertions } from "../../../apps/vitrine/src/assertions.ts";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
@@ -112,10 +113,13 @@ async function tail(topic: string, filter?: { key: string }): Promise<Row[]> {
   const { body } = await cluster.fetch(`/topics/${topic}/records?offset=earliest&events=unnamed&${query(filter)}`, {
     headers,
   });
-  let events = "";
-  for await (const chunk of body!.pipeThrough(new TextDecoderStream()))
-    if ((events += chunk).includes("event: caught_up")) break;
-  return Array.from(events.matchAll(/^data: (\{"partition".*)$/gm), ([, json]) => fromWire(parseValue(json!) as Wire));
+  const rows: Row[] = [];
+  const events = body!.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream());
+  for await (const { event, data } of events) {
+    if (event === "caught_up") break;
+    if (event === undefined) rows.push(fromWire(parseValue(data) as Wire));
+  }
+  return rows;
 }
 
 /** Each returns all records of the topic, or those of one key. */

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { BATCH_AT } from "@vitrine/protocol";
+import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
@@ -72,10 +73,9 @@ test.each([2, 12])("an unnamed event has one record, and its id resumes after it
   const messages = async (id: string) => {
     const headers = { ...sse, "last-event-id": id };
     const text = await until(`${path}?offset=earliest&events=unnamed`, headers, (seen) => seen.includes("caught_up"));
-    return [...text.matchAll(/^id: (.*)\ndata: (.*)$/gm)].map((match) => ({
-      id: match[1]!,
-      value: (JSON.parse(match[2]!) as { value: number }).value,
-    }));
+    const events: EventSourceMessage[] = [];
+    createParser({ onEvent: (event) => event.event === undefined && events.push(event) }).feed(text);
+    return events.map((event) => ({ id: event.id!, value: (JSON.parse(event.data) as { value: number }).value }));
   };
   const first = await messages("");
   expect(first).toHaveLength(all.length);
@@ -282,7 +282,7 @@ test("an EventSource waits for a missing or deleted topic, and gets its first re
   const reconnect = async (query = "") => {
     const headers = { ...sse, "cache-control": "no-cache", "last-event-id": lastId };
     const text = await until(path + query, headers, (seen) => seen.includes("caught_up"));
-    lastId = [...text.matchAll(/^id: ?(.*)$/gm)].at(-1)?.[1] ?? lastId;
+    createParser({ onId: (id) => (lastId = id) }).feed(text);
     return text;
   };
   expect(await reconnect("?offset=5")).toMatch(/^retry: 2000\nevent: error/);

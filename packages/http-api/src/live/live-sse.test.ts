@@ -1,4 +1,5 @@
 /** Snapshots and event lists of a gateway with real brokers, compared with the topics that the test created. */
+import { createParser } from "eventsource-parser";
 import { expect, test } from "vitest";
 import { startGateway } from "../../test/small-gateway.ts";
 
@@ -49,12 +50,13 @@ test("a stream of several views names each snapshot's view", async () => {
   await createTopic("users", [0, 0, 0]);
   const response = await open("GET", "/live?view=topic:users&view=topic:orders", { accept: "text/event-stream" });
   const readSnapshots = async () => {
-    let text = "";
+    const found: Snapshot[] = [];
+    const parser = createParser({ onEvent: ({ event, data }) => event === "snap" && found.push(JSON.parse(data)) });
     for await (const chunk of response) {
-      const found = [...(text += String(chunk)).matchAll(/^event: snap\n(?:id: .*\n)?data: (.*)\n\n/gm)];
-      if (found.length === 2) return found.map(([, data]) => JSON.parse(data!) as Snapshot);
+      parser.feed(String(chunk));
+      if (found.length === 2) break;
     }
-    return [];
+    return found;
   };
   const snapshots = await finish(readSnapshots());
   expect(snapshots.map(({ view, rows }) => `${view} ${rows.length}`)).toEqual(["topic:users 3", "topic:orders 2"]);

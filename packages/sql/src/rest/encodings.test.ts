@@ -1,4 +1,5 @@
 /** One result in each encoding. The expected text follows ksqlDB's REST API and the manual's page on `POST /sql`. */
+import { createParser } from "eventsource-parser";
 import { expect, test } from "vitest";
 import { SqlError } from "../language/errors.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
@@ -99,13 +100,15 @@ test.each(["table", "pull"] as const)("NDJSON repeats a notice only at the end o
 });
 
 test("server-sent events have each batch's keys and deleted positions, and the row count", async () => {
-  const events = (await send(sseEncoding, "table")).text.matchAll(/event: (.+)\ndata: (.+)\n\n/g);
+  const events: unknown[] = [];
+  const parser = createParser({ onEvent: ({ event, data }) => events.push([event, parsed(data)]) });
+  parser.feed((await send(sseEncoding, "table")).text);
   const columns = [
     { name: "N", type: "INTEGER", is_key: false },
     { name: "id", type: "STRING", is_key: true },
     { name: "TAGS", type: "ARRAY<BOOLEAN>", is_key: false },
   ];
-  expect(Array.from(events, ([, name, data]) => [name, parsed(data!)])).toEqual([
+  expect(events).toEqual([
     ["columns", { query_id: "q7", kind: "table", columns }],
     ["rows", { rows: ARRAYS.slice(0, 2), keys: ["key a", 'key b"'], deleted: [1] }],
     ["notice", notice("late", 2)],

@@ -1,5 +1,6 @@
 /** The routes of one SQL server on a real broker. Every name, count and value differs from its neighbours. */
 import { Admin } from "@vitrine/kafka-client";
+import { createParser } from "eventsource-parser";
 import { afterAll, expect, test } from "vitest";
 import { FEW_COORDINATORS, startBroker } from "../../../../connect/test/one-broker.ts";
 import { skipWaits } from "../../../../connect/test/skipped-waits.ts";
@@ -128,8 +129,9 @@ test("every encoding of a query has the model's rows", async () => {
     ...own.slice(0, 3).map((record) => ({ row: { columns: [turnOf(record), record.key] } })),
     { finalMessage: "Limit Reached" },
   ]);
-  const events = (await send("/sql?from=earliest&format=sse", push)).split("\n\n");
-  const sent = events.filter((event) => event.includes("event: rows")).map((event) => event.split("data: ")[1]!);
+  const sent: string[] = [];
+  const parser = createParser({ onEvent: ({ event, data }) => event === "rows" && sent.push(data) });
+  parser.feed(await send("/sql?from=earliest&format=sse", push));
   expect(sent.flatMap((data) => (JSON.parse(data) as { rows: unknown[] }).rows)).toEqual(
     own.slice(0, 3).map((record) => [turnOf(record), record.key]),
   );
