@@ -14,6 +14,7 @@ catalog:
   "@confluentinc/schemaregistry": 1.10.1
   "@dagrejs/dagre": 3.1.5
   "@exodus/bytes": 1.16.0
+  "@fastify/static": 11.0.1
   "@fastify/swagger": 9.10.0
   "@fastify/websocket": 11.3.8
   "@fontsource-variable/inter": 6.0.3

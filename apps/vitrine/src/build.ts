@@ -66,10 +66,12 @@ const adjacentFiles: Plugin = {
 
 /**
  * Fastify and its plugins import these for features that Vitrine does not use: request injection, YAML output, the
- * default schema compilers, HTTP/2 and request logging. They would be a third of the code that a broker loads.
+ * default schema compilers, HTTP/2, request logging and a route for each static file. They would be a third of the code
+ * that a broker loads.
  */
 const NEVER_CALLED = [
   /^(?:light-my-request|duplexify|yaml|node:http2|\.\/logger-pino\.js|@fastify\/(?:ajv|fast-json-stringify)-compiler)$/,
+  /^glob$/,
   // Parts of prom-client.
   /^\.\/lib\/(?:summary|pushgateway|defaultMetrics|cluster)$/,
 ];

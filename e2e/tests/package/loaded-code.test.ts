@@ -19,6 +19,8 @@ const ON_DEMAND = [
   "routes/search.ts",
   "security/admin/user-routes.ts",
   "@fastify/swagger/",
+  "@fastify/static/",
+  "/string-width/",
   "files/csv/csv-reader.ts",
   "sql/src/planner/",
 ];

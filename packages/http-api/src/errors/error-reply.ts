@@ -16,6 +16,8 @@ export const RETRY_MS = 2_000;
 /** The event id of a tail that waits for its topic. As a cursor, it starts every partition at its first record. */
 export const FIRST_RECORD_ID = "0:0";
 const RETRY_AFTER = new Set([429, 503]);
+/** The routes of these paths pass the request for a missing file on to the not-found handler. */
+const FILE_PATH = /^\/(?:assets|docs)\//;
 
 export function sendProblem(
   reply: FastifyReply,
@@ -167,6 +169,10 @@ export class RouteTable {
   missing(request: FastifyRequest): [Problem, Record<string, string>] {
     const path = request.url.split("?")[0]!;
     const allow = this.methodsOf(path);
+    if (allow.includes(request.method) && FILE_PATH.test(path)) {
+      const detail = `the file ${JSON.stringify(path.slice(0, 200))} is not part of this build; reload the page`;
+      return [httpProblem({ status: 404, slug: "unknown-file", title: "Unknown file", detail }), {}];
+    }
     if (allow.length > 0) {
       const list = allow.join(", ");
       const detail = `${path} does not support ${request.method}; use ${list}`;

@@ -1,6 +1,5 @@
 /** Documentation routes: OpenAPI, AsyncAPI, the API reference page, problem types and the manual. */
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { problemSlug, rejectRequest } from "@vitrine/api";
@@ -14,17 +13,10 @@ import type { HttpContext, RouteOptions } from "../options.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
 import { type LazyRouter, OnDemand } from "./lazy-router.ts";
 import type { RouteList } from "./route-list.ts";
+import { sendFile } from "./static-files.ts";
 
 const hidden = { config: PUBLIC, schema: { hide: true } };
 const IMAGE = /^[\w-]+\.(png|jpg|svg|webp)$/;
-const IMAGE_TYPES = new Map(
-  Object.entries({
-    png: "image/png",
-    jpg: "image/jpeg",
-    svg: "image/svg+xml",
-    webp: "image/webp",
-  }),
-);
 
 export function documentRoutes(
   routes: RouteList,
@@ -102,12 +94,8 @@ function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions)
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
       if (name === "") return sendPage(reply, await (await manual()).home());
-      if (!IMAGE.test(name)) return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
-      const bytes = await readFile(join(docsDir, "images", name)).catch(() => noPage(name));
-      return reply
-        .type(IMAGE_TYPES.get(name.split(".").at(-1)!)!)
-        .header("cache-control", "no-cache")
-        .send(bytes);
+      if (IMAGE.test(name)) return sendFile(reply, join(docsDir, "images"), name);
+      return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
     },
   );
 }

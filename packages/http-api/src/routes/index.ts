@@ -105,12 +105,16 @@ export function unversionedAreas(router: LazyRouter, context: HttpContext, optio
   if (backups) add(/^\/backups/, async (to) => (await import("./backups.ts")).backupRoutes(to, backups));
   if (ownReplicas)
     add(/^\/replica-reports\//, async (to) => (await import("./replica-logs.ts")).replicaReportRoute(to, ownReplicas));
-  add(/^\/(docs|problems)|api\.json$/, async (to) =>
+  const addWithFiles = adding(router, {
+    isUnversioned: true,
+    prepare: async (app) => (await import("./static-files.ts")).registerStaticFiles(app),
+  });
+  addWithFiles(/^\/(docs|problems)|api\.json$/, async (to) =>
     (await import("./documents.ts")).documentRoutes(to, context, options, router),
   );
   if (clientFile)
     add(/^\/\w+\.js$/, async (to) => (await import("./client-file.ts")).clientFileRoutes(to, clientFile, options));
-  add(/^\/(c\/|assets\/|[^/]*$)/, async (to) =>
-    (await import("./console.ts")).consoleRoutes(to, context, options, router.table.load),
+  addWithFiles(/^\/(c\/|assets\/|[^/]*$)/, async (to) =>
+    (await import("./console.ts")).consoleRoutes(to, context, options),
   );
 }

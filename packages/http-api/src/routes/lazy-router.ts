@@ -26,6 +26,8 @@ export interface AreaOptions {
   readonly isEager?: boolean;
   /** These run after the guard, and before a route's own hooks. */
   readonly onRequest?: readonly onRequestHookHandler[];
+  /** Registers the plugins that its handlers need. An eager area cannot have any. */
+  readonly prepare?: (app: FastifyInstance) => Promise<void>;
 }
 
 /** An area at one prefix. */
@@ -85,7 +87,7 @@ export class LazyRouter {
     });
     for (const prefix of options.isUnversioned ? [""] : ["", "/v1"]) {
       const routes = async () => (await declarations.load()).map((route) => ({ ...route, url: prefix + route.url }));
-      const instance = new OnDemand(async () => this.#instanceWith(await routes()));
+      const instance = new OnDemand(async () => this.#instanceWith(await routes(), options.prepare));
       this.#mounts.push({ ...options, prefix, paths, routes, instance });
     }
   }

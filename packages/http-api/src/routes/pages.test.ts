@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, expect, test } from "vitest";
 import { serve } from "../../test/harness.ts";
 import type { HttpApiOptions } from "../index.ts";
@@ -14,13 +14,16 @@ const FILES = {
   "console/assets/app.js": "let long;".repeat(200),
   "console/assets/app.css": "p{}",
   "console/assets/logo.png": "png".repeat(500),
+  "images/flow.svg": "<svg></svg>",
   "client.js": "the client",
   "stores.js": "the stores",
 };
 const directory = mkdtempSync(join(tmpdir(), "vitrine-pages-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 mkdirSync(join(directory, "console/assets"), { recursive: true });
+mkdirSync(join(directory, "images"));
 for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
+writeFileSync(join(directory, "console/assets/app.js.gz"), gzipSync(FILES["console/assets/app.js"]));
 const PATHS = { consoleDir: join(directory, "console"), clientFile: join(directory, "client.js") };
 
 async function start(options: Partial<HttpApiOptions>) {
@@ -35,7 +38,7 @@ test("each file is served with its own content, type, cache policy and tag", asy
   const SCRIPT = "text/javascript; charset=utf-8";
   const served = [
     ["/favicon.svg", "console/favicon.svg", "image/svg+xml", "no-cache"],
-    ["/assets/app.js", "console/assets/app.js", SCRIPT, IMMUTABLE],
+    ["/assets/app.js", "console/assets/app.js", "application/javascript; charset=utf-8", IMMUTABLE],
     ["/assets/app.css", "console/assets/app.css", "text/css; charset=utf-8", IMMUTABLE],
     ["/assets/logo.png", "console/assets/logo.png", "image/png", IMMUTABLE],
     ["/client.js", "client.js", SCRIPT, "no-cache"],
@@ -46,10 +49,11 @@ test("each file is served with its own content, type, cache policy and tag", asy
     const { body, headers } = await get(url);
     expect([body, headers["content-type"], headers["cache-control"]]).toEqual([FILES[file], type, cache]);
     expect((await get(url, { "if-none-match": headers.etag })).statusCode).toBe(304);
-    // Only long text is compressed.
+    // Only this file has a compressed copy.
     const gzip = await get(url, { "accept-encoding": "br, gzip" });
     const isCompressed = url === "/assets/app.js";
     expect(isCompressed ? gunzipSync(gzip.rawPayload).toString() : gzip.body).toBe(FILES[file]);
+    expect([gzip.headers["content-type"], gzip.headers["cache-control"]]).toEqual([type, cache]);
     tags.add(headers.etag).add(gzip.headers.etag);
   }
   expect(tags.size).toBe(served.length + 1);
@@ -59,6 +63,41 @@ test("each file is served with its own content, type, cache policy and tag", asy
     expect((await get(url, { accept: "text/html" })).body).toBe(
       '<link href="/assets/app.css"><script src="/assets/app.js"></script>',
     );
+});
+
+test("a request for a file that the build lacks gets a 404 that no cache stores", async () => {
+  const { get } = await start({ ...PATHS, docsDir: directory, pathPrefix: "/kafka" });
+  const names = [
+    "old.js",
+    "",
+    "app.js/",
+    "app.js/x",
+    "%00",
+    "..%5Cfavicon.svg",
+    "%2e%2e%2findex.html",
+    "x".repeat(300),
+  ];
+  for (const path of [...names.map((name) => `/assets/${name}`), "/docs/old.webp"]) {
+    const response = await get(`/kafka${path}`, { "accept-encoding": "gzip" });
+    expect([response.statusCode, response.json().type, response.headers["cache-control"]], path).toEqual([
+      404,
+      expect.stringMatching(/\/unknown-file$/),
+      "no-store",
+    ]);
+  }
+  expect((await get("/kafka/topcs")).json()).toMatchObject({ status: 404, hint: expect.stringContaining("/topics") });
+});
+
+test("the console's files and the manual's images have the security headers of its page", async () => {
+  const { get } = await start({ ...PATHS, docsDir: directory });
+  const page = (await get("/settings")).headers;
+  for (const url of ["/favicon.svg", "/assets/app.js", "/docs/flow.svg"])
+    expect((await get(url, { range: "bytes=9000-" })).headers, url).toMatchObject({
+      "content-type": expect.stringMatching(url.endsWith(".svg") ? /^image\/svg\+xml/ : /javascript/),
+      "content-security-policy": page["content-security-policy"],
+      "x-content-type-options": "nosniff",
+      vary: "Accept-Encoding, Origin",
+    });
 });
 
 test("a file that is missing from a replaced installation is a temporary error that names the cause", async () => {
