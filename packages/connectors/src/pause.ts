@@ -1,3 +1,4 @@
+import { addAbortListener } from "node:events";
 import { sleep } from "@vitrine/kafka-client";
 
 /** Resolves after the delay, or as soon as the signal aborts. Even without a delay, it lets other work run. */
@@ -12,11 +13,6 @@ export function pause(delayMs: number, signal: AbortSignal): Promise<void> {
 export async function firstOf<Value>(waits: readonly Promise<Value>[], signal: AbortSignal): Promise<Value | null> {
   if (signal.aborted) return null;
   const aborted = Promise.withResolvers<null>();
-  const end = () => aborted.resolve(null);
-  signal.addEventListener("abort", end, { once: true });
-  try {
-    return await Promise.race([...waits, aborted.promise]);
-  } finally {
-    signal.removeEventListener("abort", end);
-  }
+  using _listener = addAbortListener(signal, () => aborted.resolve(null));
+  return await Promise.race([...waits, aborted.promise]);
 }

@@ -1,5 +1,6 @@
 /** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
 import { LAB_DAMAGED_TOPIC } from "@vitrine/api";
+import { waitAtMost } from "@vitrine/kafka-client";
 import { scramKeys } from "@vitrine/security/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import type { UnexpectedExits, Uuid } from "@vitrine/core";
@@ -370,14 +371,15 @@ function runningNode(parts: {
       logger.write("info", transferLeadership ? "stopping: transferring leadership" : "stopping");
       if (transferLeadership) await new Promise<void>((resolve) => broker.stop(withinMs * 0.6, resolve));
       else broker.retire();
-      await within(
+      // Open connections must not block the shutdown.
+      await waitAtMost(
         withinMs * 0.2,
         Promise.all([listeners.closeHttp(), listeners.client?.close(), listeners.peer.close()]),
       );
       network.close();
       parts.nodeSecurity.close();
-      await within(withinMs * 0.2, batchChecks.close());
-      await within(withinMs * 0.8, store.close(broker.brokerEpoch));
+      await waitAtMost(withinMs * 0.2, batchChecks.close());
+      await waitAtMost(withinMs * 0.8, store.close(broker.brokerEpoch));
       logger.write("info", "stopped");
       logger.flush();
     },
@@ -394,13 +396,6 @@ function runningNode(parts: {
         if (descriptor.topicId === topic.id && descriptor.partition === 0) store.flipBit(key, highWatermark);
     },
   };
-}
-
-/** Waits at most `ms`, so that open connections cannot block the shutdown. */
-async function within(ms: number, work: Promise<unknown>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, ms)))]);
-  clearTimeout(timer);
 }
 
 function messageOf(error: unknown): string {

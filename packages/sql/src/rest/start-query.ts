@@ -1,4 +1,5 @@
 /** Starts the SELECT or PRINT statement of a request. */
+import { waitAtMost } from "@vitrine/kafka-client";
 import { SqlError } from "../language/errors.ts";
 import { splitScript } from "../language/parse.ts";
 import type { StatementText } from "../language/statement.ts";
@@ -61,15 +62,11 @@ export async function startKsqlQuery(context: RestContext, fields: Fields, sessi
 async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
   const events = result.events[Symbol.asyncIterator]();
   let first: Promise<IteratorResult<QueryEvent>> | null = events.next();
-  const timeout = Promise.withResolvers<void>();
-  const timer = setTimeout(timeout.resolve, FIRST_EVENT_WAIT_MS);
   try {
-    await Promise.race([first, timeout.promise]);
+    await waitAtMost(FIRST_EVENT_WAIT_MS, first);
   } catch (error) {
     result.close();
     throw error;
-  } finally {
-    clearTimeout(timer);
   }
   const next = async () => {
     const held = first;

@@ -5,7 +5,7 @@
 import { setImmediate } from "node:timers/promises";
 import { errorMessageOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { KafkaError, sleep } from "@vitrine/kafka-client";
+import { KafkaError, sleep, waitAtMost } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import { deadLetterTopic } from "../core/dead-letters.ts";
 import type { TaskLayout } from "../group/assignment/task-layout.ts";
@@ -142,9 +142,9 @@ export class Instance {
     this.#stop.abort();
     this.wake();
     this.tasks.close();
-    await withTimeout(this.#committer.abort(), ABORT_TIMEOUT_MS);
+    await waitAtMost(ABORT_TIMEOUT_MS, this.#committer.abort());
     this.#committer.close();
-    await withTimeout(this.group.close({ leaveGroup }), LEAVE_TIMEOUT_MS);
+    await waitAtMost(LEAVE_TIMEOUT_MS, this.group.close({ leaveGroup }));
   }
 
   /** Returns true after the last commit. */
@@ -289,15 +289,5 @@ export class Instance {
     } catch (error) {
       log.write("warn", `cannot delete unused state: ${errorMessageOf(error)}`);
     }
-  }
-}
-
-/** Resolves with undefined at the timeout. */
-export async function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  const cancel = new AbortController();
-  try {
-    return await Promise.race([promise, sleep(timeoutMs, cancel.signal).then(() => undefined)]);
-  } finally {
-    cancel.abort();
   }
 }

@@ -1,6 +1,6 @@
 import { errorMessageOf } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
-import { sleep } from "@vitrine/kafka-client";
+import { sleep, waitAtMost } from "@vitrine/kafka-client";
 import type {
   CloseOptions,
   StateListener,
@@ -31,7 +31,7 @@ import type { Topology } from "../topology.ts";
 import { settingsWithoutTransactions } from "./denied-transactions.ts";
 import { isRecoverable } from "./failures.ts";
 import type { Application } from "./instance-context.ts";
-import { Instance, withTimeout } from "./instance.ts";
+import { Instance } from "./instance.ts";
 import { Log } from "./log.ts";
 import { connectionOf, type Settings, settingsOf } from "./settings.ts";
 import { sharedEngineOf, upstreamOf } from "./shared-engine.ts";
@@ -122,7 +122,7 @@ export class KafkaStreams implements AsyncDisposable {
       this.#instance?.finish();
       this.#setState("PENDING_SHUTDOWN");
     }
-    await withTimeout(this.#lifetime, Math.min(timeoutMs, 2 ** 31 - 1));
+    await waitAtMost(Math.max(0, Math.min(timeoutMs, 2 ** 31 - 1)), this.#lifetime);
     this.#overdue.resolve(false);
     return this.#lifetime;
   }
@@ -229,7 +229,7 @@ export class KafkaStreams implements AsyncDisposable {
       outcome = this.#closing.signal.aborted || { error: this.#noteFatal(error), isHandled: false };
       if (outcome !== true) this.#setState("PENDING_ERROR");
     }
-    await withTimeout(Promise.resolve(this.#deployment?.storing), IDENTITY_TIMEOUT_MS);
+    await waitAtMost(IDENTITY_TIMEOUT_MS, Promise.resolve(this.#deployment?.storing));
     await this.#queries.close();
     // The listener may start a new instance, which must find the state directory unlocked.
     directory?.close();

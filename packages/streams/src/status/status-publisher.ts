@@ -1,6 +1,6 @@
 /** Publishes an instance's status reports. No failure here affects processing. */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin, KafkaError, Producer } from "@vitrine/kafka-client";
+import { Admin, KafkaError, Producer, waitAtMost } from "@vitrine/kafka-client";
 import type { StreamsMetrics, TaskMetrics } from "./report.ts";
 
 const TASKS_MAX = 500;
@@ -64,8 +64,7 @@ export class StatusPublisher {
     this.#producer = null;
     clearInterval(this.#timer);
     const last = Promise.resolve(this.#inFlight).then(() => this.#publish(producer));
-    await Promise.race([last, new Promise((resolve) => (this.#timer = setTimeout(resolve, CLOSE_TIMEOUT_MS)))]);
-    clearTimeout(this.#timer);
+    await waitAtMost(CLOSE_TIMEOUT_MS, last);
     void producer.close();
   }
 
