@@ -319,7 +319,7 @@ test("F23 a copy starts again if the previous leader had a value whose tombstone
   t.write("ada", null);
   t.age();
   reported.mockRestore();
-  // A follower of 0.4.0 adopts its leader's purged offset, even if it has not compacted that far.
+  // A log that 0.4.0 stored can have its leader's purged offset, even if it has not compacted that far.
   t.client.logOf("t", 1).markPurged(t.client.logOf("t", 2).purgedTo);
   changeLeaderDuringCopy(t, 20);
   expect([t.recopies(), t.stored(3), t.stored(3, "grace")]).toEqual([1, [], ["1"]]);

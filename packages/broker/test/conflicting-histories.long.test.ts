@@ -1,7 +1,7 @@
 /** Restored and rebuilt nodes beside intact ones, in seeded start orders. */
 import { type NodeId, seededRandom } from "@vitrine/core";
 import { rebuildImage } from "@vitrine/metadata";
-import { ApiKey, jsonTag, LINEAGE_TAG, newElectLeadersRequest, type VoteResponse } from "@vitrine/protocol/types";
+import { ApiKey, newElectLeadersRequest, type VoteResponse } from "@vitrine/protocol/types";
 import { type DurableState, MemoryLogStore, METADATA_LOG } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { assignmentHashOf, lineageOf, probeFrom, replaceMetadata } from "../src/index.ts";
@@ -108,14 +108,6 @@ test.each(SEEDS)("DG32 DG36 a backup with an empty or restored voter yields to a
   expect(stopped()).toEqual(seed % 2 ? [3] : [2, 3]);
   start(Object.fromEntries(stopped().map((id) => [id, rejoined(id)])));
   expect([stopped(), state("t")]).toEqual([[], ["ab", 3]]);
-});
-
-test("DG37 a node of 0.4.0 gets neither the generation nor the epoch of a backup", () => {
-  const { probe, kill, rebuilt, start } = setUp(1);
-  kill(1, 2, 3);
-  start({ 3: rebuilt(3, "backup") });
-  const response = probe(3, { ...probeFrom(1), unknownTags: [jsonTag(LINEAGE_TAG, { generation: 0, createdMs: 5 })] });
-  expect([lineageOf(response), response.topics[0]!.partitions[0]!.leaderEpoch]).toEqual([null, -1]);
 });
 
 test.each(SEEDS)("DG33 old voters report a rebuild if they serve, and otherwise stay out (seed %i)", (seed) => {

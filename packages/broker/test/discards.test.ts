@@ -36,22 +36,13 @@ function afterFailover(acks: number) {
   return { cluster, client, recorded };
 }
 
-/** Lets the nodes lose requests, or serve them without their private tags as an older release does. */
-function intercept(
-  cluster: SmallCluster,
-  nodes: readonly NodeId[],
-  decide: (request: ApiRequest) => "serve" | "drop" | "ignore-tags",
-) {
+/** Lets the nodes lose requests. */
+function intercept(cluster: SmallCluster, nodes: readonly NodeId[], decide: (request: ApiRequest) => "serve" | "drop") {
   const brokers = nodes.map((id) => cluster.broker(id));
   for (const broker of brokers) {
     const submit = broker.submit.bind(broker);
     broker.submit = (request, ...rest) => {
-      const decision = decide(request);
-      if (decision === "drop") return;
-      submit(
-        decision === "serve" ? request : { ...request, body: { ...(request.body as object), unknownTags: [] } },
-        ...rest,
-      );
+      if (decide(request) === "serve") submit(request, ...rest);
     };
   }
   return () => {
@@ -98,24 +89,21 @@ test.each([
   },
 );
 
-test.each(["drop", "ignore-tags"] as const)(
-  "DW5 a report that the controller does not confirm (%s) survives a crash",
-  (fate) => {
-    const { cluster, recorded } = afterFailover(1);
-    let reports = 0;
-    const release = intercept(cluster, VOTERS, (request) => (isReport(request) && ++reports > 0 ? fate : "serve"));
-    cluster.restart(LEADER);
-    cluster.until(() => reports > 0, "a report");
-    cluster.pass(1_000);
-    expect([recorded(), reports]).toEqual([[], 1]);
-    cluster.kill(LEADER);
-    cluster.pass(100);
-    release();
-    cluster.restart(LEADER);
-    cluster.until(() => recorded().length > 0, "the report of the next process");
-    expect(recorded()).toMatchObject([{ fromOffset: 2, toOffset: 5, acknowledged: 3 }]);
-  },
-);
+test("DW5 a report that the controller does not confirm survives a crash", () => {
+  const { cluster, recorded } = afterFailover(1);
+  let reports = 0;
+  const release = intercept(cluster, VOTERS, (request) => (isReport(request) && ++reports > 0 ? "drop" : "serve"));
+  cluster.restart(LEADER);
+  cluster.until(() => reports > 0, "a report");
+  cluster.pass(1_000);
+  expect([recorded(), reports]).toEqual([[], 1]);
+  cluster.kill(LEADER);
+  cluster.pass(100);
+  release();
+  cluster.restart(LEADER);
+  cluster.until(() => recorded().length > 0, "the report of the next process");
+  expect(recorded()).toMatchObject([{ fromOffset: 2, toOffset: 5, acknowledged: 3 }]);
+});
 
 test("DW5 a discard is reported only once its truncation is on disk", () => {
   const { cluster, recorded } = afterFailover(1);

@@ -32,6 +32,7 @@ import { TestClient } from "./test-client.ts";
 const { ApiKey } = wire;
 const UNSET = { via: null, topic: null, partition: null, group: null, clientId: null, transactionalId: null };
 const NO_EFFECT = { broker: null, delayMs: 0, error: null, isApplied: false, responseDelayMs: 0, disconnect: null };
+const NOTHING_HELD = { retainedIds: [], holdingCount: 0, droppedUpToId: 0, decisions: [] };
 
 class Gateway {
   readonly cluster = new SmallCluster();
@@ -40,7 +41,7 @@ class Gateway {
   isSilent = false;
   #rules: FaultRule[] = [];
   #times = Infinity;
-  #poll: FaultSync = { ownerId: "gateway", sequence: 0, version: 0, rules: [], retainedIds: [], decisions: [] };
+  #poll: FaultSync = { ownerId: "gateway", sequence: 0, version: 0, rules: [], ...NOTHING_HELD };
   readonly #node: number;
 
   /** Node 1 leads both topics. */
@@ -399,7 +400,7 @@ test("FI7 FI9 a client cannot install rules, and a late poll does not bring old 
   const cluster = new SmallCluster();
   const rulesAfter = (listener: RequestContext["listener"], sequence: number, count: number) => {
     const rules = Array.from({ length: count }, (_, id) => ({ id, request: "Produce", ...UNSET, ...NO_EFFECT }));
-    const poll = { ownerId: "gateway", sequence, version: sequence, rules, retainedIds: [], decisions: [] };
+    const poll = { ownerId: "gateway", sequence, version: sequence, rules, ...NOTHING_HELD };
     const request = wire.newDescribeClusterRequest({ unknownTags: [wire.jsonTag(wire.FAULTS_TAG, poll)] });
     cluster.call(1, ApiKey.DescribeCluster, request, 0, listener);
     return cluster.broker(1).faults.ruleCount;

@@ -174,36 +174,6 @@ test.each([
   expect([[...seen], leader() === 3]).toEqual([["unreachable"], false]);
 });
 
-test.each([[[1]], [[2]], [[1, 2]]])("HF6 beside the older releases %j, all are fit and retention runs", (older) => {
-  const { cluster, restart, faults, isRetained, leader } = withRecord([3, 1, 2]);
-  for (const id of older) cluster.olderReleases.add(id);
-  cluster.wallErrorMs = 10 * DAY_MS;
-  restart(1, 2, 3);
-  cluster.pass(4 * SESSION_MS);
-  expect([faults(), leader(), isRetained()]).toEqual([["", "", ""], 3, false]);
-});
-
-test("HF24 a broker that is rolled back to an older release loses its faults", () => {
-  const { cluster, restart, faults } = withRecord([1, 2, 3]);
-  cluster.clockErrorsMs.set(3, DAY_MS);
-  cluster.pass(SESSION_MS);
-  expect(faults()).toEqual(["", "", "clock"]);
-  cluster.olderReleases.add(3);
-  restart(3);
-  cluster.pass(SESSION_MS);
-  expect(faults()).toEqual(["", "", ""]);
-});
-
-test("HF6 a fault does not outlast a rollback of the controller", () => {
-  const { cluster, restart, faults } = withRecord([1, 2, 3]);
-  cluster.clockErrorsMs.set(3, DAY_MS);
-  cluster.pass(2 * SESSION_MS);
-  for (const id of [1, 2]) cluster.olderReleases.add(id);
-  restart(1, 2);
-  cluster.pass(2 * SESSION_MS);
-  expect([cluster.controllerId === 3, faults(), cluster.broker(3).isReady]).toEqual([false, ["", "", ""], true]);
-});
-
 test.each([
   ["the only replica", [3], [1, 2, 3], 2 * SESSION_MS],
   ["a leader, before the verdict", [3, 1, 2], [1, 2, 3], 0],

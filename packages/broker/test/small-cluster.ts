@@ -4,7 +4,7 @@
  */
 import { ANONYMOUS, NODE_PRINCIPAL, type NodeId, type Principal, randomUuid, seededRandom } from "@vitrine/core";
 import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
-import { FITNESS_TAG, newestVersion, PEER_ADVERTISED, recordFormat, type UnknownTag } from "@vitrine/protocol";
+import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
 import {
   Broker,
   type ApiRequest,
@@ -48,11 +48,6 @@ interface SmallClusterOptions {
   readonly compileTopicRegex?: BrokerOptions["compileTopicRegex"];
 }
 
-function withoutFitness(request: ApiRequest): ApiRequest {
-  const body = request.body as { readonly unknownTags?: readonly UnknownTag[] };
-  return { ...request, body: { ...body, unknownTags: body.unknownTags?.filter(({ tag }) => tag !== FITNESS_TAG) } };
-}
-
 export class SmallCluster {
   readonly fatalErrors = new Map<NodeId, string>();
   readonly nodes = new Map<NodeId, Node>();
@@ -67,8 +62,6 @@ export class SmallCluster {
   /** The same, but requests are refused. */
   readonly closedPorts = new Set<NodeId>();
   readonly replacedInstallations = new Set<NodeId>();
-  /** The nodes that neither send nor read fitness tags. */
-  readonly olderReleases = new Set<NodeId>();
   /** How long the asynchronous validation of a compressed batch takes. It spans many turns. */
   checkMs = 1;
   /** The principal of the requests that `call` and `send` submit. */
@@ -329,7 +322,7 @@ export class SmallCluster {
       if (!node?.alive || this.closedPorts.has(to)) return waiting.end({ ok: false, reason: "refused" });
       node.broker.submit(
         {
-          ...(this.olderReleases.has(from) || this.olderReleases.has(to) ? withoutFitness(request) : request),
+          ...request,
           apiVersion: request.apiVersion < 0 ? newestVersion(PEER_ADVERTISED, request.apiKey)! : request.apiVersion,
         },
         { listener: "peer", connectionId: "peer", remote: "peer", principal: NODE_PRINCIPAL },

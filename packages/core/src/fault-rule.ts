@@ -56,8 +56,7 @@ export interface FaultSubject {
 /** A rule that selects a request, and what is recorded if it takes the request. */
 export interface FaultMatch {
   readonly ruleId: number;
-  /** Release 0.3.0 omits it. */
-  readonly request?: string;
+  readonly request: string;
   readonly via: FaultTransport;
   readonly broker: number | null;
   readonly clientId: string | null;
@@ -92,11 +91,9 @@ export interface FaultSync {
   /** The rules that were not removed and have not expired. Their delays continue. */
   readonly retainedIds: readonly number[];
   /** How many exhausted rules may still delay a request. */
-  readonly holdingCount?: number;
+  readonly holdingCount: number;
   /** A reset removed the rules up to this id, so the requests that they delay must not take effect. */
-  readonly droppedUpToId?: number;
-  /** Requests `{ claims }`. A 0.3.0 broker returns the bare list, which shows that it lacks the newer rules. */
-  readonly wantsEnvelope?: true;
+  readonly droppedUpToId: number;
   readonly decisions: readonly FaultDecision[];
 }
 

@@ -24,7 +24,7 @@ export function failureOf(error: ErrorName, message: string, details: FailureDet
   return { error, message, retriable: errorInfo(error).retriable, sideEffects: sideEffectsOf(error), ...details };
 }
 
-/** The failure for an API that the brokers do not support. */
+/** The failure for an API that an attached Apache Kafka cluster does not support. */
 export function unserved(apiKey: number): Failure {
   return failureOf(
     "UNSUPPORTED_VERSION",

@@ -1,4 +1,4 @@
-/** A broker's disk health in heartbeats and registrations. It travels in a private tag, which older nodes ignore. */
+/** A broker's disk health in heartbeats and registrations. It travels in a private tag. */
 import type { DiskFault } from "@vitrine/core";
 import {
   DISK_HEALTH_TAG,
@@ -45,7 +45,7 @@ export function diskReportTag({
   return numbersTag(DISK_HEALTH_TAG, values);
 }
 
-/** null: the heartbeat comes from a version that does not monitor its disk. */
+/** null: the tag is absent or malformed. */
 export function diskReportOf(heartbeat: Tagged): DiskHealthReport | null {
   const [code = 0, recovering, room, exhausted, committedTicket] = tagNumbers(heartbeat, DISK_HEALTH_TAG) ?? [];
   if (committedTicket === undefined) return null;

@@ -1,4 +1,4 @@
-/** A broker's fitness in heartbeats and registrations. It travels in a private tag, which older nodes ignore. */
+/** A broker's fitness in heartbeats and registrations. It travels in a private tag. */
 import type { HostFault, NodeId } from "@vitrine/core";
 import { FITNESS_TAG, jsonTag, tagJson, type UnknownTag } from "@vitrine/protocol/types";
 
@@ -31,7 +31,6 @@ export function fitnessReportTag(report: FitnessReport): UnknownTag {
   return jsonTag(FITNESS_TAG, report);
 }
 
-/** null: the request comes from a release that does not check fitness. */
 export function fitnessReportOf(request: Tagged): FitnessReport | null {
   return tagJson(request, FITNESS_TAG) as FitnessReport | null;
 }

@@ -1,6 +1,6 @@
 /**
  * The states of disabled and deleted users. Like the marks in `first-admin.ts`, they are settings that no request can
- * describe or alter. A node of an earlier release keeps those in its snapshots, which it would not do for a new record.
+ * describe or alter.
  */
 import type { UserState } from "@vitrine/core";
 import { configOf, type MetadataImage } from "./image/image.ts";

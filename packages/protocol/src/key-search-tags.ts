@@ -1,6 +1,6 @@
 /**
  * Between Vitrine nodes, ListOffsets can also return the offset ranges that may contain a key. The query and its result
- * are numbers in a private tag, which older brokers omit from their response.
+ * are numbers in a private tag, which Apache Kafka omits from its response.
  */
 import {
   jsonTag,
@@ -70,7 +70,7 @@ export interface KeyReadQuery {
 export const KEY_READ_RANGES_MAX = 100;
 const KEY_READ_HASHES_MAX = 32;
 
-/** The empty search makes the request need READ, and is all that an older broker runs. */
+/** A broker reads only as part of a search, so the request has an empty one. */
 export function keyReadTags({ ranges, ...query }: KeyReadQuery): UnknownTag[] {
   const offsets = ranges.flatMap(({ from, upTo }) => [from, upTo]);
   return [keyQueryTag({ hash: 0, from: 0, upTo: 0, order: "oldest" }), jsonTag(KEY_READ_TAG, { ...query, offsets })];

@@ -1,6 +1,6 @@
 /**
  * A partition can have millions of producers, so Vitrine's clients specify which of them DescribeProducers should list.
- * Apache Kafka and older brokers ignore the tag and list all.
+ * Apache Kafka ignores the tag and lists all.
  */
 import { numbersTag, numberTag, PRODUCERS_TAG, tagNumber, tagNumbers, type UnknownTag } from "./tags.ts";
 

@@ -52,7 +52,7 @@ export interface QueueFetched {
 
 /**
  * A receive's partitions may have settlements, as in a "settle" request. Its response then has this tag, with the
- * partitions whose settlements are written. Brokers of earlier releases ignore them, and send no tag.
+ * partitions whose settlements are written.
  */
 export type CarriedResults = readonly {
   readonly topicId: Uuid;
@@ -107,7 +107,7 @@ export interface QueueDescribe {
   /** Lists up to `listMax` of these per partition. */
   readonly list: OpenRecord["state"] | null;
   readonly listMax: number;
-  /** Adds `progress` to each status. Releases up to 0.6.0 ignore it. */
+  /** Adds `progress` to each status. A 0.6.0 broker ignores it. */
   readonly withProgress?: boolean;
 }
 

@@ -48,8 +48,8 @@ export function shareStateReadResult(partition: number, state: ShareState): Read
 /** The state in a read result, or the update in a write. Null if the tag is missing or a range is invalid. */
 export function shareStateOf(partition: StateFields): ShareState | null {
   const counters = tagNumbers(partition, SHARE_STATE_TAG);
-  if (counters === null || counters.length < 4) return null;
-  const [sequence, accepted, failed, lost, failedAttempts] = counters as [number, number, number, number, number?];
+  if (counters === null || counters.length < 5) return null;
+  const [sequence, accepted, failed, lost, failedAttempts] = counters as [number, number, number, number, number];
   const ranges: ShareStateRange[] = [];
   let previousOffset = -1;
   for (const batch of partition.stateBatches) {

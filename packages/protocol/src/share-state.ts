@@ -25,7 +25,7 @@ export interface ShareTotals {
   readonly failed: number;
   /** Offsets that retention, compaction or DeleteRecords removed before they were complete. */
   readonly lost: number;
-  /** Releases, rejections and locks that ended without an acknowledgement. Release 0.4.0 omits it. */
+  /** Releases, rejections and locks that ended without an acknowledgement. Stored state may lack it. */
   readonly failedAttempts?: number;
 }
 

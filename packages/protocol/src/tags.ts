@@ -94,7 +94,7 @@ export const RELEASES_TAG = FIRST_PRIVATE_TAG + 110;
 
 /**
  * On a partition of a Produce request: the batch's anonymous HTTP writers, as JSON pairs of name and record count. A
- * third element of 0 means that the writer chose acks=0. Older brokers ignore it.
+ * third element of 0 means that the writer chose acks=0.
  */
 export const WRITER_TAG = FIRST_PRIVATE_TAG + 125;
 

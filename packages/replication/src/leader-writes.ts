@@ -17,7 +17,7 @@ export const STORED_MARKS_MAX = 32;
 export const STORED_CHANGES_MAX = 8;
 /** After this long without a change of acks, the stored marks are exact again. */
 export const CALM_MS = 10_000;
-/** Reports wait only while the controller is unreachable, or runs a release that does not know them. */
+/** Reports wait only while the controller is unreachable. */
 export const UNREPORTED_MAX = 16;
 
 interface Span {

@@ -1,7 +1,6 @@
 /**
  * The controller owns the audit log. A node that acts on records, groups or processes reports the action to it in a
- * request that alters no configs and carries a private tag. A controller that does not know the tag handles the request
- * as usual.
+ * request that alters no configs and carries a private tag.
  */
 import type { ActionChange, ActionType } from "@vitrine/core";
 import {

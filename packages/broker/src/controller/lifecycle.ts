@@ -25,13 +25,12 @@ import { METADATA_LOG } from "@vitrine/storage/log";
 import { type MetadataImage, supportedFeatures, diskReportTag, fitnessReportTag } from "@vitrine/metadata";
 import {
   ApiKey,
-  newBrokerHeartbeatRequest,
-  newBrokerRegistrationRequest,
   type BrokerHeartbeatResponse,
   type BrokerRegistrationResponse,
   DISK_HEALTH_TAG,
-  FITNESS_TAG,
   jsonTag,
+  newBrokerHeartbeatRequest,
+  newBrokerRegistrationRequest,
   START_REPORT_TAG,
   type StartReport,
   type StartVerdict,
@@ -313,11 +312,6 @@ export class Lifecycle {
     if (this.#state === "draining") {
       if (reply.shouldShutDown) this.#stopped();
       return DRAIN_HEARTBEAT_MS;
-    }
-    // A controller of an earlier release never clears a fault, except that its registration record has none (HF6).
-    if (this.#fitness.hasRecordedFaults && tagJson(reply, FITNESS_TAG) !== true) {
-      this.#state = "starting";
-      return RETRY_MS;
     }
     const wasRunning = this.#state === "running";
     this.#state = reply.isFenced ? "recovering" : "running";

@@ -64,10 +64,7 @@ export class FaultGate {
     const principals = [from.principal, unwrapForwarded(request, from)[1].principal];
     if (this.#parts.access.isEnabled && !principals.every(isNode)) return false;
     this.faults.sync(poll, (claims) =>
-      this.#reply(
-        reply,
-        newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, poll.wantsEnvelope ? { claims } : claims)] }),
-      ),
+      this.#reply(reply, newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, { claims })] })),
     );
     return true;
   }

@@ -180,7 +180,7 @@ export class NodeFaults implements BrokerPart {
   #faultOf(owner: Owner, rule: FaultRule): InjectedFault {
     return {
       get rule(): FaultRule {
-        return rule.id <= (owner.last.droppedUpToId ?? 0) ? { ...rule, error: null, disconnect: "before" } : rule;
+        return rule.id <= owner.last.droppedUpToId ? { ...rule, error: null, disconnect: "before" } : rule;
       },
       wait: (delayMs, onEnd) => this.#wait(owner.last.ownerId, rule, delayMs, onEnd),
     };
@@ -224,7 +224,7 @@ export class NodeFaults implements BrokerPart {
   #countRules(): void {
     this.#disruptionListeners.emit(Array.from(this.#owners.values(), ({ last }) => last));
     this.ruleCount = [...this.#owners.values()].reduce(
-      (count, { last }) => count + last.rules.length + (last.holdingCount ?? 0),
+      (count, { last }) => count + last.rules.length + last.holdingCount,
       0,
     );
   }

@@ -76,11 +76,6 @@ export class HostFitness implements BrokerPart {
     };
   }
 
-  /** Whether this broker's registration has any fault. */
-  get hasRecordedFaults(): boolean {
-    return this.#faults.length > 0;
-  }
-
   /** Handles another node's probe. `remote` is the address and port from which it connects. */
   onProbe(probe: Probe, remote: string): ProbeResponse {
     const address = remote.replace(/:\d+$/, "");
@@ -195,11 +190,8 @@ export class HostFitness implements BrokerPart {
     if (faults.length === 0) logger("info", "this broker no longer has a fault, and is fit to lead");
   }
 
-  /** An earlier release does not tell its time, so it counts neither for nor against a majority. */
   #clocks(): PeerClock[] {
-    return [...this.#peers].flatMap(([id, { isOlderRelease, clockAheadMs, clockOriginMs }]) =>
-      isOlderRelease ? [] : [{ id, clockAheadMs, clockOriginMs }],
-    );
+    return Array.from(this.#peers, ([id, { clockAheadMs, clockOriginMs }]) => ({ id, clockAheadMs, clockOriginMs }));
   }
 
   #ownProbe(): Probe {
@@ -216,5 +208,5 @@ export class HostFitness implements BrokerPart {
 function probeResultOf(result: PeerResult): ProbeResult {
   if (!result.ok) return { type: "failed" };
   const response = tagJson(result.body as object, FITNESS_TAG) as ProbeResponse | null;
-  return response === null ? { type: "untagged" } : { type: "response", response };
+  return response === null ? { type: "failed" } : { type: "response", response };
 }

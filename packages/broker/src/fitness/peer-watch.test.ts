@@ -120,13 +120,3 @@ test("HF11 HF13 a probe that spans a suspend measures no offset, and a failed on
   receive(from(FIRST));
   expect(watch.clockAheadMs).toBeNull();
 });
-
-test("HF6 a node counts as an older release from an untagged response until it is upgraded", () => {
-  const { watch, probe, hear } = watching();
-  probe({ type: "untagged" });
-  expect([watch.isReached, watch.isOlderRelease]).toEqual([true, true]);
-  probe(FAILED);
-  expect([watch.isReached, watch.isOlderRelease]).toEqual([false, true]);
-  hear();
-  expect(watch.isOlderRelease).toBe(false);
-});

@@ -1,5 +1,5 @@
 /**
- * What this node knows about one other node, from the probes in both directions (HF1 to HF6). It is a state machine
+ * What this node knows about one other node, from the probes in both directions (HF1 to HF5). It is a state machine
  * without I/O.
  *
  * Two things are kept apart: the process that *responds* at the node's address, and the *callers*, which are the
@@ -32,11 +32,7 @@ export interface ProbeTimings {
   readonly clockOriginMs: number | undefined;
 }
 
-export type ProbeResult =
-  | { readonly type: "failed" }
-  /** A release without fitness checks responded. */
-  | { readonly type: "untagged" }
-  | { readonly type: "response"; readonly response: ProbeResponse };
+export type ProbeResult = { readonly type: "failed" } | { readonly type: "response"; readonly response: ProbeResponse };
 
 interface Caller {
   readonly address: string;
@@ -62,7 +58,6 @@ export class PeerWatch {
   #lastProbeMs = -Infinity;
   #inFlight: Instant | null = null;
   #lastResult: ProbeResult = { type: "failed" };
-  #isOlderRelease = false;
   #clockAheadMs: number | null = null;
   #clockOriginMs: number | null = null;
 
@@ -78,11 +73,6 @@ export class PeerWatch {
 
   get isReached(): boolean {
     return this.#lastResult.type !== "failed";
-  }
-
-  /** Whether it last responded without the tag. It then has no say about clocks. */
-  get isOlderRelease(): boolean {
-    return this.#isOlderRelease;
   }
 
   /** How far its wall clock was ahead of this node's in the latest probe; null if that probe has not measured it. */
@@ -135,8 +125,7 @@ export class PeerWatch {
     this.#lastResult = result;
     this.#clockAheadMs = null;
     if (result.type === "failed") this.#countMiss(sent);
-    else this.#isOlderRelease = result.type === "untagged";
-    if (result.type === "response") this.#onResponse(result.response, sent, at);
+    else this.#onResponse(result.response, sent, at);
 
     const { intervalMs, clockOriginMs } = this.#timings;
     this.#nextProbeMs = Math.min(this.#nextProbeMs, alignedDeadlineMs(at.nowMs, intervalMs, clockOriginMs));
@@ -155,7 +144,6 @@ export class PeerWatch {
       caller.probesAsCopy += 1;
       return "another-process";
     }
-    this.#isOlderRelease = false;
     this.#clockOriginMs = wallMs - nowMs;
     const last = this.#lastResult;
     if (last.type === "response" && last.response.incarnationId === incarnationId) return "this-process";

@@ -1,7 +1,4 @@
-/**
- * The probe that each node sends to every other node. It is a DescribeCluster request with a private tag, so a release
- * without fitness checks responds too, but without the tag.
- */
+/** The probe that each node sends to every other node: a DescribeCluster request with a private tag. */
 import type { NodeId, Uuid } from "@vitrine/core";
 import { FITNESS_TAG, tagJson } from "@vitrine/protocol/types";
 

@@ -15,8 +15,8 @@ import { batchAt, LogHost, range, type Replica } from "../../test/log-host.ts";
 import { PurgeLimits } from "./purge-limits.ts";
 
 const BACKOFF_MS = 15_000;
-/** A peer's cleaned offset, a failed request, or a response of release 0.3.0. */
-type Response = number | "failed" | "old";
+/** A peer's cleaned offset, a failed request, or a response without the tag. */
+type Response = number | "failed" | "untagged";
 
 /** Broker 1 has compacted 6 of 8 committed offsets. Brokers 2 and 3 are live, and 4 is fenced. */
 function setUp(replicas = [1, 2, 3]) {
@@ -58,7 +58,7 @@ test.each<[number[], Response[], number]>([
   [[1, 2, 3], [5, 3], 3],
   [[1, 2, 3], [9, -1], 0],
   [[1, 2], ["failed"], 0],
-  [[1, 2], ["old"], 0],
+  [[1, 2], ["untagged"], 0],
   [[1, 2, 4], [9], 0],
   [[1, 5], [], 0],
   [[], [], 0],

@@ -194,7 +194,7 @@ export class PurgeLimits {
     const body = { ...fetch, unknownTags: [jsonTag(CLEANED_TO_TAG, queries)] };
     const request = { apiKey: ApiKey.Fetch, apiVersion: -1, clientId: `cleaner-${config.nodeId}`, body };
     network.request(to, "repair", request, settings.sessionTimeoutMs, (result) => {
-      // Version 0.3.0 responds without the tag.
+      // A replica whose disk has failed responds without the tag.
       const offsets = result.ok ? tagNumbers(result.body as FetchResponse, CLEANED_TO_TAG) : null;
       this.#runtime.enqueue(() => onOffsets(offsets));
     });

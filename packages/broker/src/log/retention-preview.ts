@@ -1,7 +1,7 @@
 /**
  * Previews what a partition would lose immediately under different retention settings, using the rules of
- * `log/retention.ts`. The query is a ListOffsets request for the earliest offset with a private tag. A broker that does
- * not know the tag returns the log start offset.
+ * `log/retention.ts`. The query is a ListOffsets request for the earliest offset with a private tag. Apache Kafka
+ * ignores the tag, and returns the log start offset.
  */
 import { Offset } from "@vitrine/core";
 import type { TopicConfig } from "@vitrine/metadata";

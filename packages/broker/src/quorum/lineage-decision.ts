@@ -95,6 +95,7 @@ export function conflictMessage(nodeId: NodeId, { own, peers }: LineageFacts, ot
 }
 
 function originOf({ cause }: History): string {
+  // The snapshot that such a release stored has no cause.
   if (cause === undefined) return "rebuilt or restored by an earlier release";
   return cause === "backup" ? "restored from a backup" : "rebuilt with the recover command";
 }

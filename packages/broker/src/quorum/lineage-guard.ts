@@ -1,4 +1,4 @@
-/** Keeps quorum messages of another history away from raft, and carries out `decideLineage` (DG31 to DG37). */
+/** Keeps quorum messages of another history away from raft, and carries out `decideLineage` (DG31 to DG36). */
 import type { NodeId } from "@vitrine/core";
 import { jsonTag, LINEAGE_TAG } from "@vitrine/protocol/types";
 import { METADATA_LOG } from "@vitrine/storage/log";
@@ -56,13 +56,10 @@ export class LineageGuard {
     return [...this.#facts(own).peers].flatMap(([id, peer]) => (supersedes(peer) ? [id] : []));
   }
 
-  /** Adds this node's history to a request, or to its response to `request`. */
-  tag(body: unknown, request: unknown = {}): unknown {
+  /** Adds this node's history to a request or a response. */
+  tag(body: unknown): unknown {
     const own = this.#own();
-    const sender = own?.isUnused ? lineageOf(request as Tagged) : null;
-    // A node of 0.4.0 would stop.
-    const isHidden = lineagesConflict(own, sender) && sender?.endOffset === undefined;
-    if (own === null || isHidden || this.isAdopting) return body;
+    if (own === null || this.isAdopting) return body;
     const message = body as Tagged;
     return { ...message, unknownTags: [...(message.unknownTags ?? []), jsonTag(LINEAGE_TAG, own)] };
   }

@@ -14,13 +14,13 @@ export interface Lineage {
   /** The wall-clock time of the log's first batch, or of the last rebuild. */
   readonly createdMs: number;
   readonly cause?: "backup" | "recover" | undefined;
-  /** The time of the last restore, which a later rebuild keeps. Releases up to 0.6.0 did not record it. */
+  /** The time of the last restore, which a later rebuild keeps. Snapshots of releases up to 0.6.0 lack it. */
   readonly restoredMs?: number | undefined;
   /** The log that it was built from. Absent if `recover` had all nodes within reach. */
   readonly source?: (Lineage & { readonly endOffset: number; readonly assignmentHash?: number }) | undefined;
 }
 
-/** A node's position in its lineage. A node of 0.4.0 reports neither field. */
+/** A node's position in its lineage. A lineage that is read from a snapshot has neither field. */
 export interface History extends Lineage {
   /** It has not had a leader since it was rebuilt or restored. */
   readonly isUnused?: boolean;

@@ -98,7 +98,7 @@ export class Quorum {
       const replyTo = (response: RaftResponse) => {
         // An empty node would carry this epoch into the other history, and depose its leader.
         const visible = isAccepted ? response : { ...response, leaderEpoch: -1, leaderId: -1 };
-        reply(this.#guard.tag(raftResponseToWire(visible), body));
+        reply(this.#guard.tag(raftResponseToWire(visible)));
       };
       this.step({ type: "request", replyTo, request: isAccepted ? request : { ...request, ...OTHER_CLUSTER } });
     });

@@ -90,7 +90,7 @@ function encodeCopy(result: CopyResult): FetchResponse {
 }
 
 function decodeCopy(response: FetchResponse): CopyResult {
-  // An earlier version responds without the tag.
+  // An error response has no tag.
   const result = (tagJson(response, REPAIR_TAG) as CopyResult | null) ?? UNAVAILABLE;
   if (result.kind !== "copied") return result;
   const records = response.responses[0]?.partitions[0]?.records ?? NO_RECORDS;

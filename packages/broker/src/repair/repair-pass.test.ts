@@ -32,7 +32,15 @@ test("DR2 a diverged source contributes only the common prefix", () => {
     const request = pass.next()!;
     expect(request).toEqual({ source: 2, from, upTo: 4 });
     const batches = batchesIn([0, 0, 0, 1]).slice(from);
-    pass.onResult(request, { kind: "copied", upTo: Offset(4), batches, aborted: [], epochs, endOffset: Offset(4) });
+    pass.onResult(request, {
+      kind: "copied",
+      upTo: Offset(4),
+      batches,
+      aborted: [],
+      epochs,
+      endOffset: Offset(4),
+      purgedTo: Offset(0),
+    });
   }
   expect(log.damaged).toEqual([{ from: 2, upTo: 4 }]);
   expect(pass.next()).toEqual({ source: 3, from: 2, upTo: 4 });
@@ -42,7 +50,7 @@ test("DR2 a diverged source contributes only the common prefix", () => {
 function probedPass(sourceEnd: number) {
   const log = damagedLog([0, 0, 0, 0], 1, 2);
   const pass = new RepairPass({ log, localId: 1, peers: [2, 3], isCompacted: true });
-  const source = { epochs: log.epochs.entries, endOffset: Offset(sourceEnd) };
+  const source = { epochs: log.epochs.entries, endOffset: Offset(sourceEnd), purgedTo: Offset(0) };
   const batches = batchesIn([0, 0]).slice(1);
   pass.onResult(pass.next()!, { kind: "copied", upTo: Offset(2), batches, aborted: [], ...source });
   return { log, pass };

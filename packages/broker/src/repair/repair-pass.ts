@@ -24,8 +24,7 @@ interface CopiedRange {
   /** The leader epochs of the source's entire log. */
   readonly epochs: readonly EpochEntry[];
   readonly endOffset: Offset;
-  /** Version 0.3.0 omits it. */
-  readonly purgedTo?: Offset;
+  readonly purgedTo: Offset;
 }
 
 export type CopyResult =
@@ -118,7 +117,7 @@ export class RepairPass {
     this.repaired = rangesWithin(log.damaged, range.from, upTo).reduce(withRange, this.repaired);
     this.usedSources.add(source);
     log.repair(range, batches, aborted);
-    log.markPurged(Math.min(upTo, copy.purgedTo ?? 0));
+    log.markPurged(Math.min(upTo, copy.purgedTo));
     this.#pending = withoutRange(this.#pending, range);
   }
 

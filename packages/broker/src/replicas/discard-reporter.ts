@@ -6,11 +6,10 @@ import type { Discard } from "@vitrine/core";
 import {
   type AlterPartitionResponse,
   ApiKey,
-  DISCARDS_TAG,
   type DiscardReport,
+  DISCARDS_TAG,
   jsonTag,
   newAlterPartitionRequest,
-  tagJson,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { LogKey, PartitionLog, Ticket } from "@vitrine/storage/log";
@@ -18,8 +17,6 @@ import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
 const INTERVAL_MS = 200;
-/** A controller of release 0.5.0 or earlier ignores the reports, and is replaced only by an upgrade. */
-const OLD_CONTROLLER_INTERVAL_MS = 5_000;
 /** Per request, so that no turn of the controller is long. */
 const LOGS_MAX = 250;
 
@@ -83,8 +80,7 @@ export class DiscardReporter {
       this.#isInFlight = false;
       const response = result.ok ? (result.body as AlterPartitionResponse) : null;
       if (response?.errorCode !== 0) return;
-      if (tagJson(response, DISCARDS_TAG) === null) this.#nextMs = this.#runtime.nowMs + OLD_CONTROLLER_INTERVAL_MS;
-      else for (const [log, discards] of sent) this.#confirm(log, discards);
+      for (const [log, discards] of sent) this.#confirm(log, discards);
     });
   }
 

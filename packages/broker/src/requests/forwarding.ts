@@ -27,7 +27,7 @@ export const ORIGIN_PREFIX = "client:";
 
 /**
  * Prepares a request to be sent to a peer on behalf of `principal`. Without an authorizer, only a user's name is sent,
- * and an anonymous request is unchanged, because the peer may run an older release.
+ * and an anonymous request is unchanged.
  */
 export function onBehalf(request: ApiRequest, principal: Principal, hasAuthorizer = false): ApiRequest {
   const text = principalText(principal);

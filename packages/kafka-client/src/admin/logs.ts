@@ -108,16 +108,16 @@ export async function acceptLoss(
   force: boolean,
 ): Promise<LossDecision> {
   const errorPrefix = `the loss in ${topic}-${partition} cannot be accepted`;
-  // With offset 0, a broker that ignores the tag deletes nothing.
+  // Apache Kafka ignores the tag, and with offset 0 it deletes nothing.
   const row = { partitionIndex: partition, offset: 0, unknownTags: [numberTag(ACCEPT_LOSS_TAG, force ? 1 : 0)] };
   const result = await callDeleteRecords(engine, topic, row, errorPrefix);
   const decision = result && (tagJson(result, ACCEPT_LOSS_TAG) as LossDecision | null);
   if (decision) return decision;
   const code = result?.errorCode ?? -1;
-  // Only a broker that ignores the tag rejects compacted and internal topics.
+  // Only Apache Kafka rejects compacted and internal topics.
   if (!["POLICY_VIOLATION", "INVALID_TOPIC_EXCEPTION"].includes(errorFromCode(code).name))
     check(code, null, errorPrefix, { topic, partition });
-  return fail(failureOf("UNSUPPORTED_VERSION", `${errorPrefix}: its leader runs an older release; upgrade it`));
+  return fail(failureOf("UNSUPPORTED_VERSION", `${errorPrefix}: only Vitrine's brokers support this`));
 }
 
 async function callDeleteRecords(

@@ -45,10 +45,8 @@ async function sendDismissal(
   errorPrefix: string,
 ): Promise<void> {
   const response = await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, (body) => body.responses[0]);
-  const result =
-    response.responses[0] ??
-    fail(failureOf("UNSUPPORTED_VERSION", `${errorPrefix}: the active controller runs an older release; upgrade it`));
-  check(result.errorCode, result.errorMessage, errorPrefix, { topic });
+  const result = response.responses[0];
+  check(result?.errorCode ?? -1, result?.errorMessage ?? null, errorPrefix, { topic });
 }
 
 export async function acceptOfflineLoss(

@@ -26,7 +26,7 @@ export interface SharePartition {
 export const SHARE_COMPLETIONS_MAX = QUEUE_LIMITS.recordsMax;
 const LEASE_ID = "vitrine-admin";
 
-/** Makes one attempt. Its status has no `progress` if the leader is of an earlier release. */
+/** Makes one attempt. Its status has no `progress` if the leader runs 0.6.0. */
 export async function readShareStatus(engine: Engine, of: SharePartition): Promise<SharePartitionStatus> {
   const topics = [{ topicName: of.topic.name, partitions: [of.partition] }];
   const tag: QueueDescribe = { type: "describe", list: null, listMax: 0, withProgress: true };

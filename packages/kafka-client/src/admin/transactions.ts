@@ -151,7 +151,7 @@ export async function describeProducers(
   filter?: ProducerFilter,
 ) {
   const described = new Map<string, { readonly producers: readonly ProducerState[]; readonly omitted: number }>();
-  // Apache Kafka and older brokers ignore the filter.
+  // Apache Kafka ignores the filter.
   const matches = ({ producerId, currentTxnStartOffset }: ProducerState) =>
     filter === "open" ? currentTxnStartOffset >= 0 : filter === undefined || filter === producerId;
   const byLeader = Map.groupBy(partitions, (at) => leaderOf(engine, at));

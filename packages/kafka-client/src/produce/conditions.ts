@@ -34,8 +34,9 @@ export function conditionUndecided(topic: string, obstacle: keyof typeof OBSTACL
   return failureOf("OPERATION_NOT_ATTEMPTED", message, { topic, retriable: true, reason: { kind: "undecided" } });
 }
 
+/** Apache Kafka ignores the tag of a key lookup. */
 export function conditionsUnsupported(topic: string, leader: number): Failure {
-  const message = `broker ${leader} runs a release without conditional writes, so nothing was written; upgrade it`;
+  const message = `broker ${leader} does not support conditional writes, so nothing was written; they need Vitrine`;
   return failureOf("UNSUPPORTED_VERSION", message, { topic, leader });
 }
 

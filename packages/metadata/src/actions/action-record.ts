@@ -1,5 +1,5 @@
 /**
- * Stores audit log entries in the metadata log. Each is a NoOpRecord with a private tag, which older versions ignore.
+ * Stores audit log entries in the metadata log. Each is a NoOpRecord with a private tag.
  */
 import type { Action } from "@vitrine/core";
 import { ACTION_TAG, jsonTag, tagJson } from "@vitrine/protocol/types";

@@ -33,7 +33,7 @@ export function alterPartition(
   const discards = tagJson(request, DISCARDS_TAG) as DiscardReport[] | null;
   if (discards !== null) recordDiscards(draft, request.brokerId, discards);
   return {
-    // An older controller ignores the reports, so the broker needs this confirmation.
+    // A 0.6.0 broker repeats its reports until it gets this confirmation.
     ...(discards !== null && { unknownTags: [jsonTag(DISCARDS_TAG, true)] }),
     throttleTimeMs: 0,
     errorCode: 0,

@@ -5,7 +5,7 @@
 import { errorCode, type ErrorName, type NodeId, type Rejection } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
-import { fitnessReportOf, hostFaultsTag } from "../fitness-report.ts";
+import { hostFaultsTag } from "../fitness-report.ts";
 import { enableAutomaticFeatures } from "./features.ts";
 import {
   type BrokerRegistration,
@@ -70,7 +70,7 @@ export function registerBroker(
   // to leave and rejoin the ISR.
   const resumes = !repeated && cleanShutdown && known?.fenced === false && !known.inControlledShutdown;
   const fenced = repeated ? known.fenced : !resumes;
-  const faults = inheritedFaults(known, fitnessReportOf(request));
+  const faults = inheritedFaults(known);
   draft.add([
     registerBrokerRecord({
       brokerId: request.brokerId,

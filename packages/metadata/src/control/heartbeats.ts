@@ -45,6 +45,7 @@ export function brokerHeartbeat(
   if (fitness !== null && next === "UNFENCED") applyFitnessReport(control, draft, broker.id, fitness);
   const unknownTags = [
     ...(needsProbe ? [numberTag(DISK_HEALTH_TAG, 1)] : []),
+    // Without this confirmation, a 0.6.0 broker that has faults registers again.
     ...(fitness === null ? [] : [jsonTag(FITNESS_TAG, true)]),
   ];
   return {

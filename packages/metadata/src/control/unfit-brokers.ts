@@ -25,14 +25,10 @@ export function applyFitnessReport(control: Control, draft: Draft, reporterId: N
 
 /**
  * The faults with which a new incarnation starts. A restart repairs the installation, but neither a clock nor a
- * firewall, and the broker would otherwise count as fit until its peers have found the fault again. A broker that was
- * rolled back to a release without fitness checks could never be cleared, so it starts without faults.
+ * firewall, and the broker would otherwise count as fit until its peers have found the fault again.
  */
-export function inheritedFaults(
-  known: BrokerRegistration | undefined,
-  report: FitnessReport | null,
-): readonly HostFault[] {
-  if (known === undefined || report === null) return NO_FAULTS;
+export function inheritedFaults(known: BrokerRegistration | undefined): readonly HostFault[] {
+  if (known === undefined) return NO_FAULTS;
   return known.faults.filter(({ reason }) => reason !== "installation" && reason !== "clock-unconfirmed");
 }
 

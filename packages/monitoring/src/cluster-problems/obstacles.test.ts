@@ -33,7 +33,16 @@ function scene(pipeline: Partial<PipelineSnapshot> = {}) {
   live.applyMetadata();
   const inject = (...rules: FaultRule[]) =>
     live.disruptions.setOwn(
-      disruptionsOf({ ownerId: "o", rules, sequence: 0, version: 0, retainedIds: [], decisions: [] }),
+      disruptionsOf({
+        ownerId: "o",
+        rules,
+        sequence: 0,
+        version: 0,
+        retainedIds: [],
+        holdingCount: 0,
+        droppedUpToId: 0,
+        decisions: [],
+      }),
       rules,
     );
   const rule = (fields: Partial<FaultRule>) => (isOn: boolean) =>

@@ -8,6 +8,7 @@ const FAILING = { request: "Produce", error: "NOT_ENOUGH_REPLICAS" };
 
 const matchOf = (ruleId: number): FaultMatch => ({
   ruleId,
+  request: "Produce",
   via: "kafka",
   broker: 1,
   clientId: "shop",

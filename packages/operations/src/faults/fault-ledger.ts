@@ -71,7 +71,7 @@ export class FaultLedger {
       if (taker !== null && !onlyCounts) continue;
       if (++fault.selected <= skip || random.nextUint32() >= share * 2 ** 32) continue;
       const partitions = match.partitions && [...match.partitions];
-      fault.last_hits.push({ time_ms: wallMs, request: entry.rule.request, ...match, client_id: clientId, partitions });
+      fault.last_hits.push({ time_ms: wallMs, ...match, client_id: clientId, partitions });
       if (fault.last_hits.length > FAULT_LIMITS.listedHits) fault.last_hits.shift();
       const holdMs = entry.rule.delayMs + entry.rule.responseDelayMs;
       if (holdMs > 0 && fault.hits + 1 === times) fault.holds_until_ms = wallMs + holdMs;

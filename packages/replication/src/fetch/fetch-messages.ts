@@ -87,9 +87,8 @@ export function toPlannedResponse(response: FetchResponse): PlannedFetchResponse
 
 function purgedIn(data: FetchResponsePartitionData): FetchedData["purged"] {
   const numbers = tagNumbers(data, PURGED_TO_TAG);
-  if (numbers?.[0] === undefined) return undefined;
-  // Version 0.4.0 sends no compacted offset. The purged one is no substitute: a log can inherit it (L121).
-  return { upTo: numbers[0], isLeaderDamaged: numbers[1] === 1, cleanedTo: numbers[2] ?? 0 };
+  if (numbers?.length !== 3) return undefined;
+  return { upTo: numbers[0]!, isLeaderDamaged: numbers[1] === 1, cleanedTo: numbers[2]! };
 }
 
 /** On the leader, converts a decoded Fetch request of any version for the session cache. Sessions exist from v7. */

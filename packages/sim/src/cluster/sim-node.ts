@@ -18,7 +18,7 @@ import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/plan
 import { START_WALL_MS, type Timer, type VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork, SimPeerNetwork } from "./sim-net.ts";
-import { dropFitnessTags } from "../faults/planted-fitness-bugs.ts";
+import { dropFitnessTags, echoClock } from "../faults/planted-fitness-bugs.ts";
 import { readmitFollowers } from "../faults/planted-sick-disk-bugs.ts";
 
 export interface SimNodeOptions {
@@ -154,7 +154,7 @@ export class SimNode {
           plantInRequest(readmitFollowers(dropFitnessTags(request, bugs), this.broker, bugs), bugs),
           context,
           (body) => {
-            if (this.incarnation === incarnation && this.isUp) reply(body);
+            if (this.incarnation === incarnation && this.isUp) reply(echoClock(request, this.id, bugs) ?? body);
           },
         ),
       );

@@ -1,11 +1,11 @@
 /** Deliberate bugs in the fitness checks; see planted-bugs.ts. */
 import type { ApiRequest } from "@vitrine/broker";
-import { ApiKey, FITNESS_TAG, type UnknownTag } from "@vitrine/protocol";
+import { ApiKey, FITNESS_TAG, jsonTag, newDescribeClusterResponse, tagJson, type UnknownTag } from "@vitrine/protocol";
 
 export const PLANTED_FITNESS_BUGS = [
   {
     bug: "trusts-own-clock",
-    is: "nodes ignore each other's probes, so each trusts its own clock and deletes fresh records",
+    is: "nodes answer a probe with its sender's time, so each trusts its own clock and deletes fresh records",
     profile: "unfit-host",
     seeds: 20,
   },
@@ -25,4 +25,12 @@ export function dropFitnessTags(request: ApiRequest, bugs: ReadonlySet<string>):
   if (!isDropped) return request;
   const body = request.body as { readonly unknownTags?: readonly UnknownTag[] };
   return { ...request, body: { ...body, unknownTags: body.unknownTags?.filter(({ tag }) => tag !== FITNESS_TAG) } };
+}
+
+/** The response to a probe whose tag was dropped, from a node that agrees with every clock. */
+export function echoClock(request: ApiRequest, nodeId: number, bugs: ReadonlySet<string>): object | null {
+  if (!bugs.has("trusts-own-clock") || request.apiKey !== ApiKey.DescribeCluster) return null;
+  const probe = tagJson(request.body as object, FITNESS_TAG) as object | null;
+  const echo = { ...probe, nodeId, incarnationId: `echo-${nodeId}`, atSenderAddress: "this-process" };
+  return probe && newDescribeClusterResponse({ unknownTags: [jsonTag(FITNESS_TAG, echo)] });
 }

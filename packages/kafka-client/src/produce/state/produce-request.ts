@@ -1,6 +1,13 @@
 /** Groups the batches that are ready into as few Produce requests as possible (PR2, PR3). */
 import type { NodeId } from "@vitrine/core";
-import { conditionalBatchTags, CONDITIONS_TAG, jsonTag, newProduceRequest, WRITER_TAG } from "@vitrine/protocol/types";
+import {
+  type BatchConditions,
+  conditionalBatchTags,
+  CONDITIONS_TAG,
+  jsonTag,
+  newProduceRequest,
+  WRITER_TAG,
+} from "@vitrine/protocol/types";
 import { OWN_WRITER_TAG, type ProduceRequest } from "@vitrine/protocol/types";
 import type { Attempt } from "./produce-response.ts";
 import type { Job } from "./record-queue.ts";
@@ -19,6 +26,7 @@ export interface ReadyBatch extends Attempt {
   /** The time until the batch expires. */
   readonly remainingMs: number;
   readonly jobs: readonly Job[];
+  readonly conditions: BatchConditions | null;
 }
 
 export interface BrokerRequest<Item extends ReadyBatch = ReadyBatch> {

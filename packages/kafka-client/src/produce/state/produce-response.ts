@@ -1,12 +1,12 @@
 /** Interprets the result of a Produce request for one of its batches. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, PartitionInfo } from "@vitrine/kafka-client/engine";
-import { type BatchConditions, conditionsResultOf, DUPLICATE_TAG, tagNumber } from "@vitrine/protocol/types";
+import { conditionsResultOf, DUPLICATE_TAG, tagNumber } from "@vitrine/protocol/types";
 import type {
   ProduceResponse,
   ProduceResponsePartitionProduceResponse as PartitionResponse,
 } from "@vitrine/protocol/types";
-import { conditionFailure, conditionsUnsupported } from "../conditions.ts";
+import { conditionFailure } from "../conditions.ts";
 import type { ClusterMetadata, Delivery, Failed, Written } from "../delivery.ts";
 import { batchTooLarge, notConfirmedInTime, rejectedByLeader, responseLost } from "../write-failures.ts";
 
@@ -20,8 +20,6 @@ const WRONG_LEADER: ReadonlySet<ErrorName> = new Set([
 ]);
 /** The leader is starting or does not know a new topic yet. A deleted topic disappears from the metadata instead. */
 const UNKNOWN_PARTITION: ReadonlySet<ErrorName> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"]);
-/** The response of releases up to 0.4.0 to a conditional batch, which travels in a tag. */
-const NO_BATCH = "the request contains no record batch";
 
 /**
  * "not-appended": the attempt had no effect and should be repeated. `isRecovering`: enough replicas are alive and
@@ -34,7 +32,6 @@ export interface Attempt {
   /** The partition's metadata when the batch was sent. */
   readonly sentTo: PartitionInfo;
   readonly bytes: Uint8Array;
-  readonly conditions: BatchConditions | null;
 }
 
 export function resultOfCallFailure(cluster: ClusterMetadata, attempt: Attempt, reason: CallFailure): AttemptResult {
@@ -62,8 +59,6 @@ export function resultOfResponse(
     const invalidRecords = failed.map((one) => ({ index: one.index, failure: conditionFailure(delivery, one) }));
     return { ok: false, failure: invalidRecords[0]!.failure, invalidRecords };
   }
-  if (attempt.conditions !== null && response.errorMessage === NO_BATCH)
-    return { ok: false, failure: conditionsUnsupported(delivery.topic.name, sentTo.leader) };
   if (error === "NONE")
     return {
       ok: true,
