@@ -1,4 +1,4 @@
-export { auditEntryRequest, type AuditEntry } from "./controller/audit-entries.ts";
+export { auditEntryRequest } from "./controller/audit-entries.ts";
 export { checksInThisThread } from "./log/arriving-batches.ts";
 export * from "./broker.ts";
 export type * from "./broker-options.ts";

@@ -22,6 +22,7 @@ import {
   newDescribeQuorumRequest,
   newIncrementalAlterConfigsRequest,
   newMetadataRequest,
+  type UnknownTag,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { acl, ADMIN, ALICE, SecuredCluster } from "./secured-cluster.ts";
@@ -115,21 +116,26 @@ test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and chan
   cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, password("alice"));
   const token = { id: "1", owner: "alice", name: "ci", secretHash: "h", createdMs: 0, expiresMs: 1, scope: null };
   const actor = { principal: "User:dana", via: "http", address: null, software: null };
-  const report = (principal: Principal, note: unknown) => {
-    const unknownTags = [
-      jsonTag(ACTION_TAG, note),
-      ...apiTokenRequest({ id: "1", token }).unknownTags!,
-      jsonTag(ACTOR_TAG, actor),
-    ];
+  const report = (principal: Principal, note: unknown, others: readonly UnknownTag[] = []) => {
+    const unknownTags = [jsonTag(ACTION_TAG, note), ...others, jsonTag(ACTOR_TAG, actor)];
     const request = newIncrementalAlterConfigsRequest({ unknownTags });
     const send = () => cluster.client.call(cluster.follower, ApiKey.IncrementalAlterConfigs, 1, request);
     return cluster.as(principal, send).responses.map(errorOf);
   };
   const change = { of: "subject", name: "s", field: "mode", before: null, after: "x".repeat(5_000) };
-  const note = { action: "alter-schemas", changes: [change, null, { of: 1 }] };
+  const note = { action: "alter-schemas", changes: [change] };
   expect(report(ALICE, note)).toEqual(["CLUSTER_AUTHORIZATION_FAILED"]);
-  for (const invalid of [null, 1, { ...note, action: "dance" }, { ...note, changes: "x" }])
+  for (const invalid of [
+    null,
+    1,
+    { ...note, action: "dance" },
+    { ...note, changes: "x" },
+    { ...note, changes: [change, { of: 1 }] },
+  ])
     expect(report(ADMIN, invalid)).toEqual(["INVALID_REQUEST"]);
+  expect(report(ADMIN, note, apiTokenRequest({ id: "1", token }).unknownTags)).toEqual([
+    "CLUSTER_AUTHORIZATION_FAILED",
+  ]);
   expect([...report(NODE_PRINCIPAL, note), ...report(ADMIN, note)]).toEqual([]);
   const { actions, apiTokens } = cluster.broker(cluster.controllerId).image;
   expect(apiTokens.size).toBe(0);
@@ -142,7 +148,9 @@ test("HS7 a reported entry needs CLUSTER_ACTION, names a reporting user and chan
 test("BA7 a user's request is never taken for an administrator file", () => {
   const cluster = new SecuredCluster();
   const request = { ...password("bob"), unknownTags: [jsonTag(FIRST_ADMIN_TAG, "0".repeat(32))] };
-  expect(cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, request).results).toMatchObject([{ user: "bob" }]);
+  expect(cluster.client.call(1, ApiKey.AlterUserScramCredentials, 0, request).results.map(errorOf)).toEqual([
+    "CLUSTER_AUTHORIZATION_FAILED",
+  ]);
 });
 
 test("BA7 the list of denials needs DESCRIBE on the cluster", () => {

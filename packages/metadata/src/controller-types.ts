@@ -1,4 +1,5 @@
 /** The types exchanged between the active controller and its driver. */
+import type { ApiTokenChange, UserChange } from "@vitrine/protocol/types";
 import type {
   ActionChange,
   ActionType,
@@ -11,11 +12,9 @@ import type {
   DiskFault,
   HostFault,
 } from "@vitrine/core";
-import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
 import type { RecordLoss } from "./record-losses.ts";
-import type { UserChange } from "./user-states.ts";
 
 /** Settings of a controller; names of Kafka's settings in the comments, defaults in `controller-settings.ts`. */
 export interface ControllerSettings {

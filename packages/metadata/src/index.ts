@@ -27,6 +27,6 @@ export { isAdminFileApplied } from "./first-admin.ts";
 export { type PartitionLoss, rebuildImage } from "./rebuild.ts";
 export { type LogEnd, mostCompleteFirst, needsLogEnds } from "./control/log-ends.ts";
 export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";
-export { storedUserStates, type UserChange, userStateOf } from "./user-states.ts";
+export { storedUserStates, userStateOf } from "./user-states.ts";
 export type { LossCause, PartitionLosses, RecordLoss } from "./record-losses.ts";
-export { type ClockVerdict, type FitnessReport, fitnessReportTag, NO_FAULTS } from "./fitness-report.ts";
+export { fitnessReportTag, NO_FAULTS } from "./fitness-report.ts";

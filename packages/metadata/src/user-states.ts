@@ -8,18 +8,6 @@ import { BROKER_RESOURCE, configRecord, type MetadataRecord } from "./image/reco
 
 export const USER_STATES_RESOURCE = "user-states";
 
-export type UserChange = { readonly name: string } & (
-  | { readonly kind: "enable" }
-  | { readonly kind: "disable"; readonly timeMs: number }
-  | { readonly kind: "delete"; readonly timeMs: number; readonly allowIfNoAcl: boolean }
-  | {
-      readonly kind: "transfer";
-      /** A group whose dead-letter principal is no longer `from` is skipped. */
-      readonly groups: readonly { readonly group: string; readonly from: string }[];
-      readonly to: string;
-    }
-);
-
 /** By user name. The map is replaced when a state changes. */
 export function storedUserStates(image: MetadataImage): ReadonlyMap<string, string> {
   return configOf(image, "broker", USER_STATES_RESOURCE);

@@ -9,12 +9,25 @@ export * from "./api-keys.ts";
 export * from "./compaction-tags.ts";
 export * from "./condition-tags.ts";
 export type { ConsumerGroupRecord, ConsumerGroupRecordType, GroupRecord } from "./group-record.ts";
+export * from "./internal-operations.ts";
 export * from "./key-search-tags.ts";
 export type { ErrorFields, ItemKeys } from "./message-level.ts";
 export * from "./metadata-record.ts";
 export * from "./murmur2.ts";
+export type {
+  ApiTokenChange,
+  AuditEntry,
+  CleanedToQuery,
+  ClockVerdict,
+  FetchingClient,
+  FitnessReport,
+  LogRange,
+  Probe,
+  UserChange,
+} from "./operation-payloads.ts";
 export type * from "./peer-network.ts";
 export * from "./producer-tags.ts";
+export * from "./queue-tag-validation.ts";
 export * from "./queue-tags.ts";
 export * from "./repair-tags.ts";
 export * from "./request-items.ts";

@@ -110,7 +110,6 @@ export const alterUserScramCredentials: Rule<"AlterUserScramCredentials"> = (req
     errorMessage: `User:${user} is in super.users, so only a super user can change or delete its password`,
   }));
   return {
-    // Without the request's tags: only a node may mark an administrator file as applied (BA7).
     permitted: { deletions, upsertions },
     amend: (response) => ({ ...response, results: [...response.results, ...errors] }),
   };

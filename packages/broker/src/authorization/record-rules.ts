@@ -1,15 +1,15 @@
 /** The rules for requests that write, locate or delete records. */
 import { checkTopicName } from "@vitrine/core";
 import {
-  CONDITION_BYTES_TAG,
-  keyQueryOf,
+  ApiKey,
+  carries,
+  INTERNAL_OPERATIONS,
   newDescribeProducersResponsePartitionResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   newOffsetForLeaderEpochResponseEpochEndOffset,
   newProduceResponsePartitionProduceResponse,
-  tagData,
+  operationsOf,
 } from "@vitrine/protocol/types";
-import { previewedChanges } from "../log/retention-preview.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
 import {
   appendTo,
@@ -21,6 +21,9 @@ import {
   TOPIC_DENIED,
   TRANSACTION_DENIED,
 } from "./rule.ts";
+
+const { conditionalWrite } = INTERNAL_OPERATIONS;
+const isConditional = (partition: Parameters<typeof carries>[0]) => carries(partition, conditionalWrite);
 
 export const produce: Rule<"Produce"> = (request, context) => {
   const { access } = context;
@@ -36,18 +39,14 @@ export const produce: Rule<"Produce"> = (request, context) => {
   const [writable, unwritable] = split(topicData, (topic) => checkTopic(context, "WRITE", topic));
   const [allowed, unreadable] = split(
     writable,
-    (topic) => !topic.partitionData.some(readsKeys) || checkTopic(context, "READ", topic),
+    (topic) =>
+      !topic.partitionData.some(isConditional) || checkTopic(context, conditionalWrite.permission.topic, topic),
   );
   const denied = [...unwritable, ...unreadable];
   if (denied.length === 0) return null;
-  const errorMessage = access.message(unwritable.length > 0 ? "WRITE" : "READ", "TOPIC");
+  const errorMessage = access.message(unwritable.length > 0 ? "WRITE" : conditionalWrite.permission.topic, "TOPIC");
   return withoutTopics(request, allowed, denied, { errorCode: TOPIC_DENIED, errorMessage });
 };
-
-/** A condition reveals whether a key has a value, and its offset (CW6). */
-function readsKeys(partition: Parameters<typeof tagData>[0]): boolean {
-  return tagData(partition, CONDITION_BYTES_TAG) !== null;
-}
 
 type ProducedTopics = Request<"Produce">["topicData"];
 
@@ -68,16 +67,18 @@ function withoutTopics(
   return { permitted: { ...request, topicData: allowed }, amend: appendTo("responses", errors) };
 }
 
-/** A key search reveals which keys exist, and a retention preview reveals the topic's configs (BA7). */
+/** An internal operation on the request applies to all its topics, and one on a partition to that topic (BA7). */
 export const listOffsets: Rule<"ListOffsets"> = (request, { access }) => {
-  const isPreview = previewedChanges(request) !== null;
+  const mayUseOperations = ({ name, partitions }: Request<"ListOffsets">["topics"][number]) =>
+    operationsOf(ApiKey.ListOffsets).every((operation) => {
+      const { permission, items } = operation;
+      if (typeof permission !== "object") return true;
+      const isUsed = (items ? partitions : [request]).some((struct) => carries(struct, operation));
+      return !isUsed || access.check(permission.topic, "TOPIC", name);
+    });
   const [topics, denied] = split(
     request.topics,
-    ({ name, partitions }) =>
-      access.check("DESCRIBE", "TOPIC", name) &&
-      (!isPreview || access.check("DESCRIBE_CONFIGS", "TOPIC", name)) &&
-      (partitions.every((partition) => keyQueryOf(partition) === null && !readsKeys(partition)) ||
-        access.check("READ", "TOPIC", name)),
+    (topic) => access.check("DESCRIBE", "TOPIC", topic.name) && mayUseOperations(topic),
   );
   if (denied.length === 0) return null;
   const errors = denied.map(({ name, partitions }) => ({

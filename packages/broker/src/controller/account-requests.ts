@@ -3,17 +3,19 @@
  * request that alters no configs and carries a private tag. The response has one row with the result.
  */
 import type { Uuid } from "@vitrine/core";
-import type { ApiTokenChange, UserChange } from "@vitrine/metadata";
 import {
   API_TOKEN_TAG,
   ApiKey,
+  type ApiTokenChange,
   DISCARDS_TAG,
   type IncrementalAlterConfigsRequest,
+  INTERNAL_OPERATIONS,
   jsonTag,
   newIncrementalAlterConfigsRequest,
+  payloadOf,
   RECORD_LOSS_TAG,
-  tagJson,
   USER_CHANGE_TAG,
+  type UserChange,
 } from "@vitrine/protocol/types";
 
 export function apiTokenRequest(change: ApiTokenChange): IncrementalAlterConfigsRequest {
@@ -37,12 +39,12 @@ export function accountCommandIn(apiKey: number, body: unknown) {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
   const request = body as IncrementalAlterConfigsRequest;
   if (request.resources.length > 0) return null;
-  const token = tagJson(request, API_TOKEN_TAG) as ApiTokenChange | null;
-  if (token !== null) return { type: "alterApiToken", ...token } as const;
-  const topicId = tagJson(request, RECORD_LOSS_TAG) as Uuid | null;
+  const token = payloadOf(request, INTERNAL_OPERATIONS.alterApiToken);
+  if (token !== null) return { type: "alterApiToken", id: token.id, token: token.token } as const;
+  const topicId = payloadOf(request, INTERNAL_OPERATIONS.dismissLosses);
   if (topicId !== null) return { type: "dismissLosses", topicId } as const;
-  const discardedIn = tagJson(request, DISCARDS_TAG) as Uuid | null;
+  const discardedIn = payloadOf(request, INTERNAL_OPERATIONS.dismissDiscards);
   if (discardedIn !== null) return { type: "dismissDiscards", topicId: discardedIn } as const;
-  const change = tagJson(request, USER_CHANGE_TAG) as UserChange | null;
+  const change = payloadOf(request, INTERNAL_OPERATIONS.alterUser);
   return change && ({ type: "alterUser", change } as const);
 }

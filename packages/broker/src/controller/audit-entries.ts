@@ -2,20 +2,16 @@
  * The controller owns the audit log. A node that acts on records, groups or processes reports the action to it in a
  * request that alters no configs and carries a private tag.
  */
-import type { ActionChange, ActionType } from "@vitrine/core";
 import {
   ACTION_TAG,
   ApiKey,
+  type AuditEntry,
+  type IncrementalAlterConfigsRequest,
+  INTERNAL_OPERATIONS,
   jsonTag,
   newIncrementalAlterConfigsRequest,
-  tagJson,
-  type IncrementalAlterConfigsRequest,
+  payloadOf,
 } from "@vitrine/protocol/types";
-
-export interface AuditEntry {
-  readonly action: ActionType;
-  readonly changes: readonly ActionChange[];
-}
 
 export function auditEntryRequest(entry: AuditEntry): IncrementalAlterConfigsRequest {
   return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, entry)] });
@@ -25,5 +21,5 @@ export function auditEntryRequest(entry: AuditEntry): IncrementalAlterConfigsReq
 export function auditEntryOf(apiKey: number, body: unknown): AuditEntry | null {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
   const request = body as IncrementalAlterConfigsRequest;
-  return request.resources.length > 0 ? null : (tagJson(request, ACTION_TAG) as AuditEntry | null);
+  return request.resources.length > 0 ? null : payloadOf(request, INTERNAL_OPERATIONS.recordAction);
 }

@@ -1,6 +1,7 @@
 /** Sends audit log entries to the controller for actions that it did not perform itself. */
+import type { AuditEntry } from "@vitrine/protocol/types";
 import type { Logger } from "@vitrine/core";
-import { auditEntryRequest, type AuditEntry, type Broker, type ChannelResult } from "@vitrine/broker";
+import { auditEntryRequest, type Broker, type ChannelResult } from "@vitrine/broker";
 import type { Caller } from "@vitrine/kafka-client/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;

@@ -1,15 +1,17 @@
 /** Applies fault rules to Kafka requests, between the listener and everything that serves them. */
-import { OWN_SOFTWARE, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
+import { type InjectedFault, isNode, OWN_SOFTWARE } from "@vitrine/core";
 import {
   ApiKey,
   apiName,
   CLIENT_ADVERTISED,
   FAULTS_TAG,
   type FetchResponse,
+  INTERNAL_OPERATIONS,
   jsonTag,
   newDescribeClusterResponse,
-  tagJson,
+  payloadOf,
 } from "@vitrine/protocol/types";
+import { mayUse } from "../authorization/operation-gate.ts";
 import { type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
 import { unwrapForwarded } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
@@ -57,12 +59,16 @@ export class FaultGate {
     else this.#claim({ request, from, reply });
   }
 
-  /** Only a holder of the cluster secret can reach the peer listener, and it must act for itself (FI9). */
+  /**
+   * Only a holder of the cluster secret can reach the peer listener, and it must act for itself (FI9). Any other poll,
+   * and a malformed one, is left to the operation gate, which rejects it.
+   */
   #servePoll(request: ApiRequest, from: RequestContext, reply: Reply): boolean {
-    const poll = tagJson(request.body as object, FAULTS_TAG) as FaultSync | null;
+    const { syncFaults } = INTERNAL_OPERATIONS;
+    const poll = payloadOf(request.body as object, syncFaults);
     if (poll === null) return false;
-    const principals = [from.principal, unwrapForwarded(request, from)[1].principal];
-    if (this.#parts.access.isEnabled && !principals.every(isNode)) return false;
+    const senders = [from, unwrapForwarded(request, from)[1]];
+    if (!senders.every((sender) => mayUse(this.#parts, syncFaults, request, sender))) return false;
     this.faults.sync(poll, (claims) =>
       this.#reply(reply, newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, { claims })] })),
     );

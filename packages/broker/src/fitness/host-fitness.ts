@@ -3,15 +3,17 @@
  * controller judges them, and this node learns its verdict from the metadata like every other.
  */
 import { describeHostFault, isFit, type NodeId } from "@vitrine/core";
+import { type MetadataDelta, type MetadataImage, NO_FAULTS, peerAddressOf } from "@vitrine/metadata";
 import {
+  ApiKey,
   type ClockVerdict,
+  FITNESS_TAG,
   type FitnessReport,
-  type MetadataDelta,
-  type MetadataImage,
-  NO_FAULTS,
-  peerAddressOf,
-} from "@vitrine/metadata";
-import { ApiKey, FITNESS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
+  jsonTag,
+  newDescribeClusterRequest,
+  type Probe,
+  tagJson,
+} from "@vitrine/protocol/types";
 import type { PeerResult } from "../ports.ts";
 import type { Quorum } from "../quorum/quorum.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
@@ -25,7 +27,7 @@ import {
   stampOriginMs,
 } from "./clock-comparison.ts";
 import { PeerWatch, type ProbeResult, type ProbeTimings } from "./peer-watch.ts";
-import type { Instant, Probe, ProbeResponse } from "./probe.ts";
+import type { Instant, ProbeResponse } from "./probe.ts";
 import type { Standby } from "./standby.ts";
 
 const PROBES_PER_SESSION = 2;

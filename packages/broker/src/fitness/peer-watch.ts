@@ -9,8 +9,9 @@
  *   a caller, but no response       it runs, and its peer port is closed or its address has changed
  *   a caller, and another responds  the caller runs on a copy of the node's directory
  */
+import type { Probe } from "@vitrine/protocol/types";
 import { alignedDeadlineMs, type NodeId, type Uuid } from "@vitrine/core";
-import type { Instant, Probe, ProbeResponse, Sighting } from "./probe.ts";
+import type { Instant, ProbeResponse, Sighting } from "./probe.ts";
 
 /** How many probes a running node must miss. A single one may be lost with its connection. */
 const MISSES_TO_BE_UNREACHABLE = 3;

@@ -1,17 +1,9 @@
 /** The probe that each node sends to every other node: a DescribeCluster request with a private tag. */
-import type { NodeId, Uuid } from "@vitrine/core";
-import { FITNESS_TAG, tagJson } from "@vitrine/protocol/types";
-
-export interface Probe {
-  readonly nodeId: NodeId;
-  /** Identifies the process. Two processes on copies of one directory differ only in this. */
-  readonly incarnationId: Uuid;
-  readonly wallMs: number;
-}
+import { INTERNAL_OPERATIONS, payloadOf, type Probe } from "@vitrine/protocol/types";
 
 /** The probe in the body of a DescribeCluster request; null for an ordinary one. */
 export function probeIn(body: unknown): Probe | null {
-  return tagJson(body as object, FITNESS_TAG) as Probe | null;
+  return payloadOf(body as object, INTERNAL_OPERATIONS.probeFitness);
 }
 
 /**

@@ -22,20 +22,22 @@ import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
   CONDITIONS_TAG,
+  INTERNAL_OPERATIONS,
   keyQueryOf,
-  type KeyReadQuery,
   keyReadOf,
+  type KeyReadQuery,
   latestQueryOf,
-  tagData,
-  newListOffsetsResponse,
-  newListOffsetsResponseListOffsetsPartitionResponse,
   type ListOffsetsRequest,
   type ListOffsetsRequestListOffsetsPartition,
   type ListOffsetsResponseListOffsetsPartitionResponse,
+  newListOffsetsResponse,
+  newListOffsetsResponseListOffsetsPartitionResponse,
+  payloadOf,
+  tagData,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
-import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
+import { previewRetention } from "../log/retention-preview.ts";
 import { isMetered, quotaClient } from "../quotas/request-meter.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
 import { serveLatestQuery } from "../conditions/latest-query.ts";
@@ -63,7 +65,7 @@ const KNOWN_SINCE: ReadonlyMap<number, number> = new Map([
 
 export const listOffsets: Handler = (parts, request, from, reply) => {
   const body = request.body as ListOffsetsRequest;
-  const changes = previewedChanges(body);
+  const changes = payloadOf(body, INTERNAL_OPERATIONS.previewRetention);
   const keySearches = new KeySearches(parts.runtime);
   const fetchStarts = new FetchStarts(parts, body);
   // Only fetches count towards a byte rate.

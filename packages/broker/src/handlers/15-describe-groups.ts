@@ -8,12 +8,13 @@
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
+  type DescribeGroupsRequest,
   GROUP_EVIDENCE_TAG,
+  INTERNAL_OPERATIONS,
   jsonTag,
-  tagJson,
   newDescribeGroupsResponse,
   newDescribeGroupsResponseDescribedGroup as newDescribed,
-  type DescribeGroupsRequest,
+  payloadOf,
 } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 import { GROUP_OPERATIONS } from "./authorized-operations.ts";
@@ -40,7 +41,7 @@ export const describeGroups: Handler = (parts, request, from, reply) => {
     const includesOperations = client.apiVersion >= 3 && body.includeAuthorizedOperations && described.errorCode === 0;
     return includesOperations ? { ...described, authorizedOperations: GROUP_OPERATIONS } : described;
   });
-  const members = tagJson(body, GROUP_EVIDENCE_TAG);
+  const members = payloadOf(body, INTERNAL_OPERATIONS.groupEvidence);
   if (members !== null && groups[0]) {
     const evidence = groupEvidence(parts, request, from, groups[0].groupId, members);
     groups[0] = { ...groups[0], unknownTags: [jsonTag(GROUP_EVIDENCE_TAG, evidence)] };

@@ -10,14 +10,14 @@
 import { errorCode } from "@vitrine/core";
 import { SUPPORTED_FEATURES } from "@vitrine/metadata";
 import {
+  type ApiVersionsRequest,
   CLIENT_ADVERTISED,
-  JOB_CONTROL,
+  INTERNAL_OPERATIONS,
   jsonTag,
   newApiVersionsResponse,
+  payloadOf,
   PEER_ADVERTISED,
   QUEUE_TAG,
-  tagJson,
-  type ApiVersionsRequest,
 } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 
@@ -49,7 +49,7 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
       minVersionLevel: level,
       maxVersionLevel: level,
     }));
-  const probe = tagJson(body, QUEUE_TAG);
+  const probe = payloadOf(body, INTERNAL_OPERATIONS.probeQueues);
   reply(
     newApiVersionsResponse({
       apiKeys,
@@ -58,7 +58,7 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
         .map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
       finalizedFeatures,
       finalizedFeaturesEpoch: image.offset,
-      ...((probe === true || probe === JOB_CONTROL) && { unknownTags: [jsonTag(QUEUE_TAG, probe)] }),
+      ...(probe !== null && { unknownTags: [jsonTag(QUEUE_TAG, probe)] }),
     }),
   );
 };

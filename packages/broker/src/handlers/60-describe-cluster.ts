@@ -6,13 +6,14 @@
 import { errorCode, type ErrorName, type ReleaseReport, VERSION, VITRINE_VERSION } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
 import {
-  newDescribeClusterResponse,
-  type DescribeClusterRequest,
   ApiKey,
+  carries,
+  type DescribeClusterRequest,
   FITNESS_TAG,
+  INTERNAL_OPERATIONS,
   jsonTag,
+  newDescribeClusterResponse,
   RELEASES_TAG,
-  tagJson,
 } from "@vitrine/protocol/types";
 import { probeIn } from "../fitness/probe.ts";
 import type { RequestContext } from "../ports.ts";
@@ -53,7 +54,9 @@ export const describeCluster: Handler = (parts, request, from, reply) => {
       controllerId: controllerFor(parts, alive),
       brokers,
       ...(body.includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: CLUSTER_OPERATIONS } : {}),
-      ...(tagJson(body, RELEASES_TAG) === true && { unknownTags: [jsonTag(RELEASES_TAG, releaseReport(parts, from))] }),
+      ...(carries(body, INTERNAL_OPERATIONS.reportReleases) && {
+        unknownTags: [jsonTag(RELEASES_TAG, releaseReport(parts, from))],
+      }),
     }),
   );
 };

@@ -7,12 +7,11 @@
  * - With `QUEUE_TAG`, it is a queue request and has no session.
  */
 import { errorCode, type Rejection } from "@vitrine/core";
-import { newShareFetchResponse, type ShareFetchRequest } from "@vitrine/protocol/types";
+import { hasQueueTag, newShareFetchResponse, type ShareFetchRequest } from "@vitrine/protocol/types";
 import type { Reply } from "../ports.ts";
 import type { Handler } from "../requests/request.ts";
 import { acknowledge, afterWrites } from "../shares/acknowledgements.ts";
 import { queueFetch } from "../shares/queue-fetch.ts";
-import { hasQueueTag } from "../shares/queue-tag-validation.ts";
 import {
   errorFields,
   invalidRequest,

@@ -7,6 +7,7 @@
  */
 import type { Rejection } from "@vitrine/core";
 import {
+  hasQueueTag,
   newShareAcknowledgeResponse,
   newShareAcknowledgeResponsePartitionData as newPartition,
   type ShareAcknowledgeRequest,
@@ -14,7 +15,6 @@ import {
 import type { Handler } from "../requests/request.ts";
 import { acknowledge, afterWrites } from "../shares/acknowledgements.ts";
 import { queueSettle } from "../shares/queue-settle.ts";
-import { hasQueueTag } from "../shares/queue-tag-validation.ts";
 import { errorFields, partitionsOf, responseFields, shareRequestOf } from "../shares/share-request.ts";
 import { FINAL_EPOCH, INITIAL_EPOCH } from "../shares/share-sessions.ts";
 

@@ -9,20 +9,19 @@
 import { errorCode, errorFromCode, type ErrorName } from "@vitrine/core";
 import type { ShareTopicOffsets } from "@vitrine/coordinators/group";
 import {
+  carries,
+  type DescribeShareGroupOffsetsRequest,
+  type DescribeShareGroupOffsetsResponse,
+  hasQueueTag,
+  INTERNAL_OPERATIONS,
   newDescribeShareGroupOffsetsResponse,
   newDescribeShareGroupOffsetsResponseDescribeShareGroupOffsetsResponseGroup as newGroup,
   newDescribeShareGroupOffsetsResponseDescribeShareGroupOffsetsResponsePartition as newPartition,
-  QUEUE_TAG,
-  tagJson,
-  type QueueSkipLag,
-  type DescribeShareGroupOffsetsRequest,
-  type DescribeShareGroupOffsetsResponse,
 } from "@vitrine/protocol/types";
 import { fetchEndOffsets } from "../groups/leader-calls.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
 import { queueDescribe } from "../shares/queue-describe.ts";
-import { hasQueueTag } from "../shares/queue-tag-validation.ts";
 import { gather } from "./gather.ts";
 
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
@@ -33,7 +32,7 @@ export const describeShareGroupOffsets: Handler = (parts, request, from, reply) 
   const describe = (group: (typeof body.groups)[number], complete: (described: Group) => void) => {
     const finish = (fields: Partial<Group>) => complete(newGroup({ groupId: group.groupId, ...fields }));
     const fail = (error: ErrorName) => finish({ errorCode: errorCode(error) });
-    const isLagSkipped = (tagJson(group, QUEUE_TAG) as Partial<QueueSkipLag> | null)?.type === "skip_lag";
+    const isLagSkipped = carries(group, INTERNAL_OPERATIONS.skipLag);
     const hasLag = request.apiVersion !== 0 && !isLagSkipped;
     const onOffsets = (offsets: readonly ShareTopicOffsets[] | ErrorName) => {
       if (typeof offsets === "string") fail(offsets);

@@ -8,12 +8,11 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { configOf } from "@vitrine/metadata";
 import {
-  newAlterShareGroupOffsetsResponse,
-  QUEUE_TAG,
-  tagJson,
-  type QueueCreate,
   type AlterShareGroupOffsetsRequest,
   type AlterShareGroupOffsetsResponse,
+  carries,
+  INTERNAL_OPERATIONS,
+  newAlterShareGroupOffsetsResponse,
 } from "@vitrine/protocol/types";
 import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
@@ -53,7 +52,7 @@ export const alterShareGroupOffsets: Handler = (parts, request, from, reply) => 
     }));
     discardShareState(parts, body.groupId, topics, () => reply(response));
   };
-  const onlyIfAbsent = (tagJson(body, QUEUE_TAG) as Partial<QueueCreate> | null)?.type === "create";
+  const onlyIfAbsent = carries(body, INTERNAL_OPERATIONS.createQueue);
   // SH54: a queue's configs are written first, so this broker is behind in metadata.
   if (onlyIfAbsent && !configOf(parts.image(), "group", body.groupId).has("share.isolation.level"))
     return reply(newAlterShareGroupOffsetsResponse(NO_CONFIGS));

@@ -1,7 +1,7 @@
 /** Reports the actions of Kafka clients to the controller's audit log. */
 import { type Actor, principalText } from "@vitrine/core";
-import { ApiKey } from "@vitrine/protocol/types";
-import { auditEntryRequest, type AuditEntry } from "../controller/audit-entries.ts";
+import { ApiKey, type AuditEntry } from "@vitrine/protocol/types";
+import { auditEntryRequest } from "../controller/audit-entries.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";

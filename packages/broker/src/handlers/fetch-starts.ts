@@ -2,19 +2,20 @@
 import { clientKey, type Membership } from "@vitrine/core";
 import {
   FETCH_STARTS_TAG,
+  type FetchingClient,
   GROUP_START_TAG,
+  INTERNAL_OPERATIONS,
   jsonTag,
   type ListOffsetsRequest,
   type ListOffsetsRequestListOffsetsPartition,
-  tagJson,
+  payloadOf,
   type UnknownTag,
 } from "@vitrine/protocol/types";
 import type { FetchSpec, Partition } from "@vitrine/replication";
+import { MEMBERSHIPS_MAX } from "../groups/group-runs.ts";
 import type { BrokerParts } from "../requests/request.ts";
-import { membershipsIn } from "./group-evidence.ts";
 
 type Topic = { readonly id: string; readonly name: string };
-type ClientQuery = { readonly clientId?: unknown; readonly host?: unknown; readonly withinMs?: unknown };
 
 /** For one request. */
 export class FetchStarts {
@@ -26,7 +27,9 @@ export class FetchStarts {
   readonly #served = new Set<Partition>();
 
   constructor(parts: BrokerParts, request: ListOffsetsRequest) {
-    const memberships = membershipsIn(tagJson(request, GROUP_START_TAG));
+    const sent = payloadOf(request, INTERNAL_OPERATIONS.groupStart) ?? [];
+    // No coordinator keeps more. Without them, the group's start is unknown.
+    const memberships = sent.length <= MEMBERSHIPS_MAX ? sent : [];
     this.#parts = parts;
     this.#memberships = Map.groupBy(memberships, clientKey);
     this.#runSinceMs = memberships
@@ -36,7 +39,7 @@ export class FetchStarts {
 
   /** Null if the partition has no such tag. */
   tagsFor(topic: Topic, requested: ListOffsetsRequestListOffsetsPartition, replica: Partition): UnknownTag[] | null {
-    const client = tagJson(requested, FETCH_STARTS_TAG) as ClientQuery | null;
+    const client = payloadOf(requested, INTERNAL_OPERATIONS.fetchStarts);
     if (!client || this.#served.has(replica)) return null;
     this.#served.add(replica);
     const { log } = replica;
@@ -59,9 +62,9 @@ export class FetchStarts {
   }
 
   /** The client's connections whose last fetch is recent, and has a valid offset for the partition. */
-  #fetching(client: ClientQuery, topic: Topic, partition: number, log: Partition["log"]) {
+  #fetching(client: FetchingClient, topic: Topic, partition: number, log: Partition["log"]) {
     const { traffic, sessions, runtime } = this.#parts;
-    const sinceMs = runtime.nowMs - (typeof client.withinMs === "number" ? client.withinMs : 0);
+    const sinceMs = runtime.nowMs - client.withinMs;
     const isValid = (spec: FetchSpec) =>
       spec.partitionIndex === partition &&
       (spec.topicId === topic.id || spec.topicName === topic.name) &&

@@ -1,4 +1,5 @@
 import { ApiKey } from "@vitrine/protocol/types";
+import { withOperationGate } from "../authorization/operation-gate.ts";
 import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
 import type { Handler } from "../requests/request.ts";
 import { produce } from "./00-produce.ts";
@@ -55,8 +56,7 @@ import { controllerRequest } from "./controller-requests.ts";
 import { raftRequest } from "./raft-requests.ts";
 import { saslAuthenticate, saslHandshake } from "./sasl-requests.ts";
 
-/** The handler of each API key. A request with any other key closes its connection. */
-export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
+const UNGATED_HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.Produce, produce],
   [ApiKey.Fetch, fetch],
   [ApiKey.ListOffsets, listOffsets],
@@ -117,6 +117,11 @@ export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.CreateAcls, alterAcls],
   [ApiKey.DeleteAcls, alterAcls],
 ]);
+
+/** The handler of each API key. A request with any other key closes its connection. */
+export const HANDLERS: ReadonlyMap<number, Handler> = new Map(
+  Array.from(UNGATED_HANDLERS, ([apiKey, handler]) => [apiKey, withOperationGate(apiKey, handler)]),
+);
 
 /**
  * The APIs that change no durable state, apart from automatic topic creation. If their handler throws, only the request

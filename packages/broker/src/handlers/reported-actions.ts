@@ -38,7 +38,7 @@ export const recordReport: Handler = ({ channel }, { apiKey, body }, { principal
       reportError("CLUSTER_AUTHORIZATION_FAILED", `${principalText(principal)} needs CLUSTER_ACTION on the cluster`),
     );
   const entry = auditEntryOf(apiKey, body);
-  if (entry === null || !ACTION_TYPES.includes(entry.action) || !Array.isArray(entry.changes))
+  if (entry === null || !ACTION_TYPES.includes(entry.action))
     return reply(reportError("INVALID_REQUEST", "this broker does not know the entry's format; upgrade it"));
   const changes = entry.changes.slice(0, CHANGES_MAX).flatMap((change) => readActionChange(change) ?? []);
   const onResult = (result: ChannelResult) => {

@@ -7,17 +7,19 @@ import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
   CLEANED_TO_TAG,
+  type CleanedToQuery,
   type FetchRequest,
   type FetchResponse,
+  INTERNAL_OPERATIONS,
   jsonTag,
   newFetchRequest,
   newFetchResponse,
   numbersTag,
-  tagJson,
+  payloadOf,
   tagNumbers,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { LogKey, OffsetRange, PartitionLog } from "@vitrine/storage/log";
+import type { OffsetRange, PartitionLog } from "@vitrine/storage/log";
 import type { Reply } from "../ports.ts";
 import type { Partitions } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -27,9 +29,6 @@ const CHECKS_MAX = 1_000;
 /** A replica that responds gets this long to compact before it is reported. */
 const COMPACTION_GRACE_MS = 600_000;
 const UNKNOWN = -1;
-
-/** A log, and the offset up to which the sender waits for it to be compacted. */
-type Query = readonly [key: LogKey, awaitedOffset: Offset];
 
 /** The cleaned offsets of a partition's other replicas. */
 type PeerOffsets = ReadonlyMap<NodeId, number>;
@@ -128,7 +127,7 @@ export class PurgeLimits {
 
   /** Serves another replica's query. Returns false for any other fetch. */
   serve(request: FetchRequest, reply: Reply): boolean {
-    const queries = tagJson(request, CLEANED_TO_TAG) as readonly Query[] | null;
+    const queries = payloadOf(request, INTERNAL_OPERATIONS.awaitCompaction);
     if (queries === null) return false;
     const offsets = queries.map(([key, offset]) => {
       const partition = this.#partitions.byKey(key);
@@ -189,7 +188,10 @@ export class PurgeLimits {
 
   #request(to: NodeId, partitions: readonly Partition[], onOffsets: (offsets: readonly number[] | null) => void): void {
     const { config, network, settings } = this.#runtime;
-    const queries = partitions.map((it): Query => [it.log.descriptor.key, this.#holds.get(it)?.upTo ?? Offset(0)]);
+    const queries = partitions.map((it): CleanedToQuery => [
+      it.log.descriptor.key,
+      this.#holds.get(it)?.upTo ?? Offset(0),
+    ]);
     const fetch = newFetchRequest({ replicaState: { replicaId: config.nodeId, replicaEpoch: -1 }, sessionEpoch: -1 });
     const body = { ...fetch, unknownTags: [jsonTag(CLEANED_TO_TAG, queries)] };
     const request = { apiKey: ApiKey.Fetch, apiVersion: -1, clientId: `cleaner-${config.nodeId}`, body };

@@ -5,27 +5,13 @@
  */
 import { Offset } from "@vitrine/core";
 import type { TopicConfig } from "@vitrine/metadata";
-import {
-  jsonTag,
-  RETENTION_TAG,
-  tagJson,
-  type ListOffsetsRequest,
-  type ListOffsetsResponseListOffsetsPartitionResponse,
-} from "@vitrine/protocol/types";
+import { jsonTag, type ListOffsetsResponseListOffsetsPartitionResponse, RETENTION_TAG } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { RetentionHolds } from "../shares/retention-holds.ts";
 import { firstRecentArrival } from "./arrivals.ts";
 
-/** Proposed changes to a topic's configs. A null value removes the override. */
-export type SettingChanges = readonly (readonly [name: string, value: string | null])[];
-
 const ONE_SEGMENT = { segmentBytes: Number.MAX_SAFE_INTEGER, segmentMs: Number.MAX_SAFE_INTEGER };
-
-/** The config changes that a request previews; null for an ordinary ListOffsets request. */
-export function previewedChanges(request: ListOffsetsRequest): SettingChanges | null {
-  return request.unknownTags === undefined ? null : (tagJson(request, RETENTION_TAG) as SettingChanges | null);
-}
 
 /**
  * Sets the response's offset to the resulting log start offset. Its tag has the current one, and the number of bytes

@@ -138,7 +138,7 @@ export class TopicFetchers {
   }
 
   /** The client's open connections that have fetched the partition, each with its lowest fetch offset. */
-  *connectionsOf(client: { readonly clientId?: unknown; readonly host?: unknown }, topicId: string, partition: number) {
+  *connectionsOf(client: ClientIdentity, topicId: string, partition: number) {
     for (const { clientId, host, topics, last, isClosed } of this.#connections.values()) {
       if (clientId !== client.clientId || host !== client.host || !last || isClosed()) continue;
       const fetched = topics.get(topicId)?.partitions.get(partition);

@@ -1,16 +1,19 @@
 /** Reads a range of a replica for a repair, from this node or another one. */
 import { Offset, ZERO_UUID } from "@vitrine/core";
-import type { LogKey, OffsetRange } from "@vitrine/storage/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { verifyBatchCrc } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";
 import {
   ApiKey,
   type FetchRequest,
   type FetchResponse,
+  INTERNAL_OPERATIONS,
   jsonTag,
+  type LogRange,
   newFetchRequest,
   newFetchResponse,
   newFetchResponsePartitionData,
+  payloadOf,
   REPAIR_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
@@ -22,10 +25,6 @@ import type { CopyRequest, CopyResult } from "./repair-pass.ts";
 const PIECE_BYTES = 1 << 20;
 const UNAVAILABLE: CopyResult = { kind: "unavailable" };
 const NO_RECORDS = new Uint8Array(0);
-
-interface LogRange extends OffsetRange {
-  readonly key: LogKey;
-}
 
 /** The result is an input of a later turn. */
 export function requestCopy(
@@ -47,7 +46,7 @@ export function requestCopy(
 
 /** Serves another node's `requestCopy`. Returns false for any other fetch. */
 export function serveCopy(runtime: Runtime, request: FetchRequest, reply: Reply): boolean {
-  const range = tagJson(request, REPAIR_TAG) as LogRange | null;
+  const range = payloadOf(request, INTERNAL_OPERATIONS.copyRange);
   if (range !== null) readCopy(runtime, range, (result) => reply(encodeCopy(result)));
   return range !== null;
 }

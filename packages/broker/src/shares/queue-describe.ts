@@ -8,6 +8,7 @@ import {
   newDescribeShareGroupOffsetsResponseDescribeShareGroupOffsetsResponsePartition as newPartition,
   QUEUE_TAG,
   type QueueDescribe,
+  queueDescribeOf,
   type SharePartitionStatus,
 } from "@vitrine/protocol/types";
 import type { RequestAccess } from "../authorization/request-access.ts";
@@ -15,7 +16,6 @@ import type { Reply } from "../ports.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { servesShareGroups } from "./group-settings.ts";
 import { type HostedShare, nowOf } from "./hosted-share.ts";
-import { queueDescribeOf } from "./queue-tag-validation.ts";
 import { workersOf } from "./recent-workers.ts";
 import {
   errorFields,

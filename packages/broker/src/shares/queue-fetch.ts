@@ -7,13 +7,13 @@ import {
   QUEUE_TAG,
   type QueueFetch,
   type QueueFetched,
+  queueFetchOf,
   type ShareFetchRequest,
 } from "@vitrine/protocol/types";
 import type { Reply } from "../ports.ts";
 import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { Acquisition } from "./acquisition.ts";
 import { settleCarried, type SettleSlot } from "./queue-settle.ts";
-import { queueFetchOf } from "./queue-tag-validation.ts";
 import { recordWorkers } from "./recent-workers.ts";
 import {
   errorFields,

@@ -1,18 +1,20 @@
 /** The queue request "settle": ShareAcknowledge for leases, which any leader of the partition can apply (SH43). */
 import {
+  hasQueueTag,
+  isSettleRequest,
   jsonTag,
   newShareAcknowledgeResponse,
   newShareAcknowledgeResponsePartitionData,
   QUEUE_LIMITS,
   QUEUE_TAG,
   type Settlement,
+  settlementsOf,
   type SettleResult,
   type ShareAcknowledgeRequest,
 } from "@vitrine/protocol/types";
 import type { Reply } from "../ports.ts";
 import { afterWrites, type Outcome } from "./acknowledgements.ts";
 import { nowOf } from "./hosted-share.ts";
-import { hasQueueTag, isSettleRequest, settlementsOf } from "./queue-tag-validation.ts";
 import {
   errorFields,
   invalidRequest,

@@ -1,10 +1,17 @@
 /** What a leader accepts in the tags of queue requests (SH40), and when it waits for a group's configs (SH54). */
-import { jsonTag, QUEUE_LIMITS, QUEUE_TAG, type SettleAction } from "@vitrine/protocol/types";
+import {
+  jsonTag,
+  QUEUE_LIMITS,
+  QUEUE_TAG,
+  queueDescribeOf,
+  queueFetchOf,
+  type SettleAction,
+  settlementsOf,
+} from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { AdminClient } from "../../test/admin-client.ts";
 import { SmallCluster } from "../../test/small-cluster.ts";
 import { configFence, isBehindFence } from "./config-fence.ts";
-import { queueDescribeOf, queueFetchOf, settlementsOf } from "./queue-tag-validation.ts";
 
 const { lockMinMs, lockMaxMs, delayMaxMs, reasonLengthMax, workerLengthMax, recordsMax } = QUEUE_LIMITS;
 const tagged = (json: unknown) => ({ unknownTags: [jsonTag(QUEUE_TAG, json)] });

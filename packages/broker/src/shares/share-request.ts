@@ -1,4 +1,5 @@
 /** What the requests to a share partition's leader have in common. */
+import { MEMBER_ID_LENGTH_MAX } from "@vitrine/protocol/types";
 import { errorCode, type NodeId, type Uuid, type Rejection } from "@vitrine/core";
 import type { RequestAccess } from "../authorization/request-access.ts";
 import { nodeEndpointsOf } from "../handlers/leader-hint.ts";
@@ -11,7 +12,6 @@ import { SHARE_METADATA_KEY } from "./shares.ts";
 
 /** Per request and per session. */
 export const PARTITIONS_MAX = 10_000;
-export const MEMBER_ID_LENGTH_MAX = 36;
 /** How long a request waits for the state or the disk, even if its maximum wait is 0. */
 export const LOAD_WAIT_MS = 5_000;
 

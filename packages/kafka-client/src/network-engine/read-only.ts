@@ -3,6 +3,7 @@ import { errorCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
+  carriersOf,
   type FetchRequest,
   type FindCoordinatorRequest,
   type FindCoordinatorResponse,
@@ -11,9 +12,10 @@ import {
   newFindCoordinatorResponseCoordinator,
   newListGroupsRequest,
   newListTransactionsRequest,
+  operationsOf,
 } from "@vitrine/protocol/types";
 
-/** APIs that change nothing, whatever the request contains. */
+/** APIs that change nothing, unless they carry an internal operation that does. */
 const READS: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,
   ApiKey.ConsumerGroupDescribe,
@@ -46,6 +48,13 @@ const LIST_MS = 3_000;
 
 /** Whether a request changes nothing. A FindCoordinator request must also pass `missingCoordinators`. */
 export function isRead(apiKey: number, apiVersion: number, body: unknown): boolean {
+  return (
+    isKafkaRead(apiKey, apiVersion, body) &&
+    !operationsOf(apiKey).some((operation) => operation.writes && carriersOf(body, operation).length > 0)
+  );
+}
+
+function isKafkaRead(apiKey: number, apiVersion: number, body: unknown): boolean {
   switch (apiKey) {
     case ApiKey.Metadata: {
       const { topics, allowAutoTopicCreation } = body as MetadataRequest;

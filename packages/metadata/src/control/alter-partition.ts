@@ -12,10 +12,10 @@ import {
   type AlterPartitionRequest,
   type AlterPartitionRequestPartitionData,
   type AlterPartitionResponsePartitionData,
-  type DiscardReport,
   DISCARDS_TAG,
+  INTERNAL_OPERATIONS,
   jsonTag,
-  tagJson,
+  payloadOf,
 } from "@vitrine/protocol/types";
 import { recordDiscards } from "./discards.ts";
 import { checkBrokerEpoch, type Control, type Draft, uncleanElectionOf } from "./draft.ts";
@@ -30,7 +30,7 @@ export function alterPartition(
   const stale = checkBrokerEpoch(draft.image, request.brokerId, request.brokerEpoch);
   if (stale) return { throttleTimeMs: 0, errorCode: errorCode(stale.error), topics: [] };
   applyReplicaReports(control, draft, request);
-  const discards = tagJson(request, DISCARDS_TAG) as DiscardReport[] | null;
+  const discards = payloadOf(request, INTERNAL_OPERATIONS.reportDiscards);
   if (discards !== null) recordDiscards(draft, request.brokerId, discards);
   return {
     // A 0.6.0 broker repeats its reports until it gets this confirmation.

@@ -24,11 +24,12 @@ import {
 } from "../image/records.ts";
 import {
   type BrokerRegistrationRequest,
+  INTERNAL_OPERATIONS,
   jsonTag,
+  payloadOf,
   START_REPORT_TAG,
   type StartReport,
   type StartVerdict,
-  tagJson,
 } from "@vitrine/protocol/types";
 import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 import { addLoss, incompleteLeader } from "./losses.ts";
@@ -47,7 +48,7 @@ export function registerBroker(
   if (rejection) return registrationReply(rejection.error, -1);
   // A retried registration of the same incarnation keeps its epoch (KAFKA-16952).
   const repeated = known !== undefined && known.incarnationId === request.incarnationId;
-  const report = tagJson(request, START_REPORT_TAG) as StartReport | null;
+  const report = payloadOf(request, INTERNAL_OPERATIONS.reportStart);
   let cleanShutdown = known !== undefined && hasIntactDirectory(known, request, report);
   let logsBehind = 0;
   if (report !== null && !repeated) {

@@ -1,6 +1,6 @@
+import type { FitnessReport } from "@vitrine/protocol/types";
 import type { HostFault } from "@vitrine/core";
 import { expect, test } from "vitest";
-import type { FitnessReport } from "../fitness-report.ts";
 import { FitnessJudge } from "./fitness-judge.ts";
 
 const SETTLE_MS = 9_000;

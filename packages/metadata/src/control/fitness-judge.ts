@@ -5,8 +5,8 @@
  * The reports are not persisted. A new controller starts with the recorded faults, and keeps each until there is
  * evidence that it has ended.
  */
+import type { ClockVerdict, FitnessReport } from "@vitrine/protocol/types";
 import type { HostFault, HostFaultReason, NodeId } from "@vitrine/core";
-import type { ClockVerdict, FitnessReport } from "../fitness-report.ts";
 
 /** A clock error is recorded again only if it changes by this much, because every measurement differs slightly. */
 const CLOCK_CHANGE_MIN_MS = 60_000;

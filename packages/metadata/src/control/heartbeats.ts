@@ -10,13 +10,20 @@ import { errorCode, unreachable } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type BrokerRegistration, isActive } from "../image/image.ts";
 import { brokerRegistrationChangeRecord } from "../image/records.ts";
-import { type BrokerHeartbeatRequest, DISK_HEALTH_TAG, FITNESS_TAG, jsonTag, numberTag } from "@vitrine/protocol/types";
+import {
+  type BrokerHeartbeatRequest,
+  DISK_HEALTH_TAG,
+  FITNESS_TAG,
+  INTERNAL_OPERATIONS,
+  jsonTag,
+  numberTag,
+  payloadOf,
+} from "@vitrine/protocol/types";
 import { fenceBrokers, unfenceBroker } from "./brokers.ts";
 import { checkBrokerEpoch, type Control, type Draft } from "./draft.ts";
 import { inAnyIsr, leadsAny, updatePartitions } from "./partition-updates.ts";
 import { diskReportOf } from "../disk-report.ts";
 import { applyDiskReport } from "./disk-faults.ts";
-import { fitnessReportOf } from "../fitness-report.ts";
 import { applyFitnessReport } from "./unfit-brokers.ts";
 
 export type BrokerControlState = "FENCED" | "UNFENCED" | "CONTROLLED_SHUTDOWN" | "SHUTDOWN_NOW";
@@ -41,7 +48,7 @@ export function brokerHeartbeat(
   enter(control, draft, broker, next);
   const disk = next === "UNFENCED" ? diskReportOf(request) : null;
   const needsProbe = disk !== null && applyDiskReport(control, draft, broker, disk);
-  const fitness = fitnessReportOf(request);
+  const fitness = payloadOf(request, INTERNAL_OPERATIONS.reportFitness);
   if (fitness !== null && next === "UNFENCED") applyFitnessReport(control, draft, broker.id, fitness);
   const unknownTags = [
     ...(needsProbe ? [numberTag(DISK_HEALTH_TAG, 1)] : []),

@@ -4,11 +4,12 @@
  * sufficient ISR (`leader-election.ts`).
  */
 import { errorCode, type NodeId, type Rejection } from "@vitrine/core";
-import type {
-  AlterPartitionReassignmentsRequestReassignablePartition,
-  ListPartitionReassignmentsResponseOngoingPartitionReassignment,
+import {
+  type AlterPartitionReassignmentsRequestReassignablePartition,
+  INTERNAL_OPERATIONS,
+  type ListPartitionReassignmentsResponseOngoingPartitionReassignment,
+  payloadOf,
 } from "@vitrine/protocol/types";
-import { EARLIER_ASSIGNMENT_TAG, tagJson } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { isActive } from "../image/image.ts";
 import { tagEarlier } from "../image/earlier-assignment.ts";
@@ -60,9 +61,10 @@ function alterOne(
   if (!partition)
     return reject("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find partition ${topicName}:${target.partitionIndex}.`);
   const ref = { topic, partitionId: target.partitionIndex, partition };
+  const intended = payloadOf(target, INTERNAL_OPERATIONS.intendReplication);
   return target.replicas === null
     ? cancel(control, draft, ref)
-    : move(control, draft, ref, target.replicas, allowFactorChange, tagJson(target, EARLIER_ASSIGNMENT_TAG));
+    : move(control, draft, ref, target.replicas, allowFactorChange, intended);
 }
 
 /** Starts a reassignment or changes its target. It completes immediately if all target replicas are in sync. */
@@ -72,7 +74,7 @@ function move(
   ref: PartitionRef,
   wanted: readonly NodeId[],
   allowFactorChange: boolean,
-  intended: unknown,
+  intended: number | null,
 ): Rejection | null {
   const { topic, partitionId, partition } = ref;
   const rejection = checkAssignment(draft.image, wanted, null, partition.replicas);
@@ -91,7 +93,7 @@ function move(
   const adding = wanted.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
   const lists = { replicas: [...wanted, ...removing], addingReplicas: adding, removingReplicas: removing };
   const isLoweredOnPurpose = partition.intendedReplication !== undefined && wanted.length < present;
-  const intendedReplication = Number.isInteger(intended) ? Number(intended) : isLoweredOnPurpose ? wanted.length : 0;
+  const intendedReplication = intended ?? (isLoweredOnPurpose ? wanted.length : 0);
   const outcome = proposeChange(control, draft, ref, lists);
   const record = outcome?.record ?? partitionChangeRecord({ topicId: topic.id, partitionId }, {});
   if (outcome || intendedReplication > 0) draft.add([tagEarlier(record, { intendedReplication })]);

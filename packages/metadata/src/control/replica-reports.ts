@@ -1,6 +1,11 @@
 /** Acts on what replicas report about their own logs: damage (M120), where they end (M32), and losses (M141). */
 import type { NodeId, Uuid } from "@vitrine/core";
-import { type AlterPartitionRequest, REPLICA_REPORTS_TAG, type ReplicaReport, tagJson } from "@vitrine/protocol/types";
+import {
+  type AlterPartitionRequest,
+  INTERNAL_OPERATIONS,
+  payloadOf,
+  type ReplicaReport,
+} from "@vitrine/protocol/types";
 import { isActive } from "../image/image.ts";
 import type { Control, Draft } from "./draft.ts";
 import { inSyncSurvivorOf, needsLogEnds } from "./log-ends.ts";
@@ -15,7 +20,7 @@ import {
 
 export function applyReplicaReports(control: Control, draft: Draft, request: AlterPartitionRequest): void {
   const { brokerId, brokerEpoch } = request;
-  for (const report of (tagJson(request, REPLICA_REPORTS_TAG) as ReplicaReport[] | null) ?? []) {
+  for (const report of payloadOf(request, INTERNAL_OPERATIONS.reportReplicas) ?? []) {
     const topic = draft.image.topicsById.get(report.topicId as Uuid);
     const partition = topic?.partitions.get(report.partition);
     if (!topic || !partition) continue;

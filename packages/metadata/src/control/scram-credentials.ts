@@ -6,8 +6,8 @@ import { type ErrorName, isBlocked, type Rejection } from "@vitrine/core";
 import {
   type AlterUserScramCredentialsRequestScramCredentialUpsertion,
   type AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
-  FIRST_ADMIN_TAG,
-  tagJson,
+  INTERNAL_OPERATIONS,
+  payloadOf,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf, ScramKeys } from "../controller-types.ts";
 import { adminFileRecords, isAdminFileApplied } from "../first-admin.ts";
@@ -38,8 +38,8 @@ export function alterUserScramCredentials(
   draft: Draft,
   { request, scramKeys, audit }: Command<"alterUserScramCredentials">,
 ): ReplyOf<"alterUserScramCredentials"> {
-  const fingerprint = tagJson(request, FIRST_ADMIN_TAG);
-  if (typeof fingerprint === "string") {
+  const fingerprint = payloadOf(request, INTERNAL_OPERATIONS.applyAdminFile);
+  if (fingerprint !== null) {
     if (scramKeys) applyAdminFile(draft, fingerprint, request.upsertions, scramKeys);
     return { throttleTimeMs: 0, results: [] };
   }

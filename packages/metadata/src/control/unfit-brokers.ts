@@ -1,6 +1,7 @@
 /** Records the faults that `FitnessJudge` finds, and moves the leaderships of unfit brokers (HF25 to HF27). */
+import type { FitnessReport } from "@vitrine/protocol/types";
 import { type HostFault, isFit, type NodeId } from "@vitrine/core";
-import { type FitnessReport, NO_FAULTS } from "../fitness-report.ts";
+import { NO_FAULTS } from "../fitness-report.ts";
 import { type BrokerRegistration, isHealthy, isReplaceable } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, type MetadataRecord } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";

@@ -3,15 +3,8 @@ import { type Broker, decodeDeadLetterPrincipal, encodeDeadLetterPrincipal, user
 import { type Actor, NODE_PRINCIPAL, userNames } from "@vitrine/core";
 import type { UserStore } from "@vitrine/http-api/security";
 import { type Admin, check, controllerCall } from "@vitrine/kafka-client";
-import {
-  configOf,
-  DEAD_LETTER_PRINCIPAL,
-  DEAD_LETTER_TOPIC,
-  storedUserStates,
-  type UserChange,
-  userStateOf,
-} from "@vitrine/metadata";
-import { ApiKey } from "@vitrine/protocol/types";
+import { configOf, DEAD_LETTER_PRINCIPAL, DEAD_LETTER_TOPIC, storedUserStates, userStateOf } from "@vitrine/metadata";
+import { ApiKey, type UserChange } from "@vitrine/protocol/types";
 
 const GROUP_PREFIX = "group:";
 

@@ -5,7 +5,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { commonNameOf, type TlsSource } from "@vitrine/security/certificates";
 import { ANONYMOUS, GATEWAY_NODE_ID, type Principal } from "@vitrine/core";
-import { ApiKey, apiName, FITNESS_TAG, type RequestOf, tagJson } from "@vitrine/protocol";
+import { ApiKey, apiName, INTERNAL_OPERATIONS, payloadOf, type RequestOf } from "@vitrine/protocol";
 import { PLAIN_SERVER } from "@vitrine/security";
 import { shortText } from "../connected-client.ts";
 import type { ListenerSecurity } from "./listener-security.ts";
@@ -75,7 +75,7 @@ function claimedNodeIds(apiKey: number, body: unknown): readonly number[] {
     case ApiKey.AllocateProducerIds:
       return [(body as { readonly brokerId: number }).brokerId];
     case ApiKey.DescribeCluster: {
-      const probe = tagJson(body as object, FITNESS_TAG) as { readonly nodeId: number } | null;
+      const probe = payloadOf(body as object, INTERNAL_OPERATIONS.probeFitness);
       return probe === null ? [] : [probe.nodeId];
     }
     default:

@@ -1,18 +1,12 @@
 /** Validates the JSON of `QUEUE_TAG`, which any client can send (SH40). Unknown fields are ignored. */
-import {
-  QUEUE_LIMITS,
-  QUEUE_TAG,
-  type QueueDescribe,
-  type QueueFetch,
-  type SettleAction,
-  type Settlement,
-  tagData,
-  tagJson,
-} from "@vitrine/protocol/types";
-import { MEMBER_ID_LENGTH_MAX } from "./share-request.ts";
+import { QUEUE_LIMITS, type QueueDescribe, type QueueFetch, type SettleAction, type Settlement } from "./queue-tags.ts";
+import { QUEUE_TAG, tagData, tagJson } from "./tags.ts";
 
 type Tagged = Parameters<typeof tagJson>[0];
 type Fields = Readonly<Record<string, unknown>>;
+
+/** Of a share group's member. A queue request has its lease id in that field. */
+export const MEMBER_ID_LENGTH_MAX = 36;
 
 const REQUEST_TAG_BYTES_MAX = 4_096;
 /** Every character of a reason may be escaped. */
