@@ -1,4 +1,4 @@
-/** Requested compactions with absent, slow and older replicas, and the bounds on requests. */
+/** Requested compactions with absent, slow and failing replicas, and the bounds on requests. */
 import { ZERO_UUID } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
 import {
@@ -128,13 +128,13 @@ test("CQ5 a frozen broker that is not fenced delays a request once, not once per
   expect(query(site, { id: "x", start: null })).toMatchObject({ type: "done", replicas });
 });
 
-test("CQ10 CQ11 totals count each record once, also for partitions whose leader runs an older release", async () => {
+test("CQ10 CQ11 totals count each record once, also for partitions whose leader returns no result", async () => {
   const site = new CompactingCluster({ partitions: 7 });
   writeTwiceToEachPartition(site, 7);
-  site.older.add(2);
+  site.withoutResult.add(2);
   const reply = await site.compact();
   expect(reply).toMatchObject({ complete: false, records_removed: 7 });
-  expect(reply.notes).toEqual([expect.stringMatching(/^Broker 2 .* 0, 1, 2, 3, 4 and 2 more: .*upgrade it\.$/)]);
+  expect(reply.notes).toEqual([expect.stringMatching(/^Broker 2 .* 0, 1, 2, 3, 4 and 2 more: .*check its log\.$/)]);
   expect(site.stored(2)).toEqual(["a=1@0", "a=2@1"]);
   expect(site.progress.at(-1)).toMatchObject({ replicas_finished: 21, replicas: 21 });
 });

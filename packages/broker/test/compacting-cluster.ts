@@ -17,8 +17,8 @@ export class CompactingCluster {
   readonly client: TestClient;
   readonly audited: ActionChange[] = [];
   readonly progress: CompactProgress[] = [];
-  /** These brokers get requests without their tags, as an older release would read them. */
-  readonly older = new Set<NodeId>();
+  /** These brokers get requests without their tags, so they compact nothing and return no result. */
+  readonly withoutResult = new Set<NodeId>();
 
   /** Creates the topic "t". By default its only partition is led by broker 1. */
   constructor(
@@ -86,7 +86,7 @@ export class CompactingCluster {
     const { alive, frozen } = this.cluster.nodes.get(node)!;
     if (frozen) this.cluster.pass(timeoutMs);
     if (!alive) return { ok: false, reason: frozen ? "timeout" : "refused" };
-    const request = this.older.has(node) ? { ...body, unknownTags: [] } : body;
+    const request = this.withoutResult.has(node) ? { ...body, unknownTags: [] } : body;
     return { ok: true, body: this.client.call(node, ApiKey.DeleteRecords, 2, request) };
   }
 }
