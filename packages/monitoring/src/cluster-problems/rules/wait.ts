@@ -62,10 +62,14 @@ export function waitAt(at: Position, last: Wait | undefined, nowMs: number): Wai
   return last;
 }
 
+/** Whether a commit has left records unread that were there at the previous one. One offset may be a marker. */
+export function continuesBacklog({ committed }: Position, last: Wait): boolean {
+  return committed > last.at.committed && committed < last.initialEnd - 1;
+}
+
 function newWait(at: Position, last: Wait | undefined, nowMs: number): Wait {
   const step = at.committed - (last?.at.committed ?? 0);
-  // One offset may be the marker that ends a transaction.
-  const hasBacklog = last !== undefined && step > 0 && at.committed < last.initialEnd - 1;
+  const hasBacklog = last !== undefined && continuesBacklog(at, last);
   return {
     at,
     state: "progressing",
