@@ -41,7 +41,7 @@ export const OTHER_ERRORS = "OTHER_ERRORS";
 /** Per category, so that the errors of an election or of key lookups cannot displace a client's failure. */
 export const ERROR_COUNTS_MAX = 300;
 const TEXT_CHARS_MAX = 256;
-export const SERIES_GAP_MS = 60_000;
+const SERIES_GAP_MS = 60_000;
 const RETAINED_MS = 15 * 60_000;
 /** A failure is remembered for this long, to recognize an hourly job. */
 const SCHEDULE_MAX_MS = 65 * 60_000;

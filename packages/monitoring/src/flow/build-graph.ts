@@ -37,7 +37,7 @@ export interface Graph {
 export interface GraphOptions {
   readonly internal?: boolean | undefined;
   readonly http_names?: boolean | undefined;
-  /** Adds the Kafka clients that read without a group. Clients of earlier releases do not know their kind. */
+  /** Adds the Kafka clients that read without a group. */
   readonly readers?: boolean | undefined;
   /** This node is included even if it is internal, unless it has an owner. */
   readonly focus?: string | undefined;

@@ -45,7 +45,7 @@ function queue(accepted: number | null): ObservedQueue {
 }
 
 function problem(type: ProblemResource["type"], name: string, severity: "warning" | "critical"): ClusterProblem {
-  const rest = { since: 0, evidence: [], next_step: "", symptoms: [], symptoms_omitted: 0 };
+  const rest = { since: 0, evidence: [], next_step: "", commands: [], symptoms: [], symptoms_omitted: 0 };
   return { id: name, title: name, kind: "group-stalled", severity, resource: { type, name }, ...rest };
 }
 

@@ -216,12 +216,12 @@ test("PB34: a lost quorum is not the cause of clearly older problems", () => {
 
 test("PB70 a cluster is a warning only while it has been mixed for half an hour", () => {
   const tracker = new ProblemTracker();
-  const processes = [{ role: "sql", name: "10.0.0.1", release: "0.3.0" } as const];
+  const processes = [{ role: "sql", name: "10.0.0.1", release: "0.6.0" } as const];
   const after = (minutes: number, mixed: boolean) => {
     tracker.update(releaseFindings({ level: 1, mixed, processes }), minutes * 60_000);
     return tracker.list(undefined).problems.map(({ severity, evidence }) => `${severity} ${evidence[0]}`);
   };
-  expect([after(0, true), after(29, true), after(30, true)]).toEqual([[], [], ["warning 0.3.0: sql 10.0.0.1"]]);
+  expect([after(0, true), after(29, true), after(30, true)]).toEqual([[], [], ["warning 0.6.0: sql 10.0.0.1"]]);
   after(31, false);
   expect(after(32, false)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** The consumers of the console's demos end with their browser tab, which cannot clean up after a crash (PB50). */
 import type { Finding } from "./finding.ts";
 
-// The names with a suffix are those of release 0.4.0.
+// Release 0.4.0 gave the names a suffix, and a cluster may still store its queues and groups.
 const DEMO_QUEUE = /^demo-(?:shop-packing|packing-[\da-f]{6})$/;
 const DEMO_GROUP = /^demo-(?:fast|slow|shop-billing|billing-[\da-f]{6})$/;
 const DEMO_TOPIC = /^demo-(?:orders|large-orders|large-[\da-f]{6})$/;

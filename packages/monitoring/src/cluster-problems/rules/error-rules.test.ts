@@ -24,7 +24,7 @@ function play(
     const nowMs = second * 1_000;
     if (second < seconds) counts.add({ ...returned, client_id: clientOf(second) }, nowMs + aheadMs);
     const rows = counts
-      .report(aheadMs > 0 ? aheadMs + 1_000 * Math.min(second, seconds) : nowMs)
+      .report(nowMs + aheadMs)
       .filter(({ repeats }) => repeats > 0)
       .map((count) => ({ ...count, id: "1/kafka/0/topic/orders", broker: 1, via: "kafka" as const }));
     return [...rules.findings(rows, { nodes: [], hasQuorum: second >= outageSeconds }, nowMs)][0];
@@ -98,6 +98,6 @@ test("rejected origins form one problem at once, with the latest first (PB29)", 
   ]);
 });
 
-test("PB112: errors from a clock that is ahead are dated by this one, and clear even if their series never ends", () => {
+test("PB112: errors from a clock that is ahead are dated by this one", () => {
   expect(play("POLICY_VIOLATION", 21, { aheadMs: 9e9 })).toMatchObject({ sinceMs: 0, from: 10, to: 79 });
 });

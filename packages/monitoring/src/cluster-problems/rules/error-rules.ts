@@ -1,6 +1,6 @@
 /** Errors that clients keep receiving (PB29, PB30, PB62). */
 import { type ClientErrorFields, readOrigin, resourceOfError } from "@vitrine/api";
-import { isInFuture, SERIES_GAP_MS, OTHER_ERRORS, upperFirst } from "@vitrine/core";
+import { isInFuture, OTHER_ERRORS, upperFirst } from "@vitrine/core";
 import type { BrokerFacts } from "./broker-facts.ts";
 import { amount, clusterViewers, type Finding, MISSING_TOPIC_MS, SUSTAINED_MS, topicOutages } from "./finding.ts";
 import { ReportedTimes } from "./reported-times.ts";
@@ -59,17 +59,16 @@ export class ErrorRules {
       if (this.#keepsRepeating(all)) yield { ...finding(all.toSorted((a, b) => b.count - a.count)), part };
   }
 
-  /** Release 0.5.0 does not end a series after its clock was set back, so one in the future must keep changing. */
+  /** A server whose clock is ahead dates its errors in the future (PB112). */
   #byOwnClock(errors: readonly ClientErrorFields[], nowMs: number): ClientErrorFields[] {
     const ahead = errors.filter((one) => isInFuture(one.last_ts, nowMs));
     this.#times.update(
       ahead.map((one) => [one.id, one.last_ts]),
       nowMs,
     );
-    return errors.flatMap((one) => {
+    return errors.map((one) => {
       if (!isInFuture(one.last_ts, nowMs)) return one;
       const lastMs = this.#times.localMs(one.id);
-      if (nowMs - lastMs >= SERIES_GAP_MS) return [];
       return { ...one, last_ts: lastMs, series_ts: lastMs - (one.last_ts - one.series_ts) };
     });
   }

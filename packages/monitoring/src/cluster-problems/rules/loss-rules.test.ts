@@ -93,7 +93,7 @@ test("PB22: the text omits a range within another, unless it is more certain", (
   expect(listOf([topic("a", { state: "certain" }, { fromOffset: 0 })]).problems[0]!.evidence).toHaveLength(2);
 });
 
-test.each([["a"], ["a", "b"]])("PB22: the id does not depend on the time, as in 0.4.0 (%#)", (...names) => {
+test.each([["a"], ["a", "b"]])("PB22: the id does not depend on the time (%#)", (...names) => {
   const idAt = (timeMs: number) => listOf(names.map((name) => topic(name, { timeMs }))).problems[0]!.id;
   expect(idAt(2)).toBe(idAt(1));
 });

@@ -293,6 +293,5 @@ function baseUrlOf(broker: BrokerInfo): string {
 /** Extracts the columns that a broker reports about itself. */
 function reportOf(row: Row): NodeReport {
   const reported = Object.entries(nodeColumns.fields(row)).filter(([name]) => Object.hasOwn(NO_REPORT, name));
-  // Brokers of earlier releases send fewer columns.
-  return Object.fromEntries(reported.map(([name, value]) => [name, value ?? null])) as NodeReport;
+  return Object.fromEntries(reported) as NodeReport;
 }

@@ -39,16 +39,6 @@ test("a former coordinator's late report is ignored", () => {
   expect(offset(tracker, "billing")).toBe(90);
 });
 
-test("members reported by an earlier release get their assignment as their target", () => {
-  const tracker = new GroupTracker();
-  const reported = coordinatedColumns.fields(group("billing", 4));
-  const members = JSON.stringify([{ member_id: "m", assigned: { orders: [0] } }]);
-  tracker.take(1, "coordinated", coordinatedColumns.row({ ...reported, members }));
-  expect(tracker.get("billing")?.members).toEqual([
-    { member_id: "m", assigned: { orders: [0] }, target: { orders: [0] }, revoking: {} },
-  ]);
-});
-
 test("groups survive a coordinator change, unless the successor does not report them", () => {
   const tracker = new GroupTracker();
   tracker.take(1, "coordinators", coordinates(7, 4));

@@ -35,9 +35,6 @@ interface Coordinator {
   readonly epoch: number;
 }
 
-/** Brokers of earlier releases have only classic groups, and report no `target` or `revoking`. */
-type ReportedMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<GroupMemberInfo>;
-
 /** Groups beyond this limit are not shown. */
 const GROUPS_MAX = 20_000;
 /** Most groups of an old cluster are empty, and share this list. */
@@ -172,7 +169,7 @@ export class GroupTracker {
     const known = this.#groups.get(fields.group);
     if (known !== undefined && known.fields.coordinator_epoch > fields.coordinator_epoch) return;
     if (fields.last_topics.length === 0) fields.last_topics = NONE;
-    const members = fields.members === "[]" ? NONE : (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
+    const members = fields.members === "[]" ? NONE : (JSON.parse(fields.members) as GroupMemberInfo[]);
     const before = new Map(known?.members.map((member) => [member.member_id, this.assignedMs(member)]));
     for (const member of members) {
       const sinceMs = fields.state === "Stable" ? fields.state_since : null;
@@ -215,8 +212,4 @@ export class GroupTracker {
     this.#changed.add(group.id);
     for (const listener of this.#listeners) listener(group);
   }
-}
-
-function withDefaults(reported: ReportedMember): GroupMemberInfo {
-  return { target: reported.assigned, revoking: {}, ...reported };
 }

@@ -8,7 +8,7 @@ export type ShownPositions = Omit<
   "topic" | "partition" | "bytesIn" | "recordsIn" | "maxTimestampMs"
 > & {
   readonly inMsgs: number;
-  /** Absent from Apache Kafka and release 0.4.0, whose `inMsgs` counts offsets. */
+  /** Absent for an attached cluster, whose `inMsgs` counts offsets. */
   readonly inOffsets?: number;
   readonly inBytes: number;
 };
