@@ -89,7 +89,7 @@ export const partitioned = (...partitions: readonly MemberFacts[]) =>
 export function catalog(tables: readonly TableFacts[], changed: Partial<CatalogFacts> = {}): CatalogFacts {
   const options = { hasAllTables: false, viaRoot: true, sendsGenerated: false, operations: ["c", "u", "d", "t"] };
   const publication = { name: "changes", version: "1/1", ...options };
-  const server = { serverVersion: 150_000, user: "reader", horizon: "1" };
+  const server = { serverVersion: 150_000, user: "reader", horizon: "1", isTorn: false };
   return { ...server, publication, tables, bypassed: [], names: new Map([[100, "public.t"]]), types: [], ...changed };
 }
 

@@ -46,10 +46,14 @@ export class Observer {
 
   async describe(): Promise<Described> {
     const { config, rules } = this.#plan;
-    await this.#client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
-    const facts = await readFacts(this.#client, config["publication.name"], rules.isCaptured);
-    await this.#client.query("COMMIT");
-    return { facts, description: describe(facts, this.#rules, tableLists(config)) };
+    for (let attempt = 1; ; attempt += 1) {
+      await this.#client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+      const facts = await readFacts(this.#client, config["publication.name"], rules.isCaptured);
+      await this.#client.query("COMMIT");
+      // Torn facts would fail the task for a table that seems unpublished, with a fix that PostgreSQL rejects.
+      if (facts.isTorn && attempt < ATTEMPTS_MAX) continue;
+      return { facts, description: describe(facts, this.#rules, tableLists(config)) };
+    }
   }
 
   /** Returns whether it has added tables to the publication. */

@@ -91,4 +91,9 @@ export interface CatalogFacts {
   /** By oid, `schema.table` of every table and partition. */
   readonly names: ReadonlyMap<number, string>;
   readonly types: TypeParts;
+  /**
+   * A table lacks the entry that the rest of the facts gives it. PostgreSQL lists the published tables as of now, so
+   * the table was dropped, made unlogged or removed from the publication since the transaction's snapshot.
+   */
+  readonly isTorn: boolean;
 }

@@ -169,7 +169,10 @@ export async function readFacts(
     ? []
     : relations.filter((table) => table.kind === "p" && isWanted(table) && isBypassed(table));
   const names = new Map(relations.map((table) => [table.oid, qualifiedName(table)]));
-  return { ...server, tables, bypassed, names, types: parts };
+  const belongsInList = (table: Listed) =>
+    standsAlone(table) && members.get(table.oid)!.isLogged && (hasAllTables || reasonsOf(table).length > 0);
+  const isTorn = selected.some((table) => !published.has(table.oid) && belongsInList(table));
+  return { ...server, tables, bypassed, names, types: parts, isTorn };
 }
 
 function entryOf(
