@@ -54,9 +54,5 @@ export function memberOf({ schema, value }: SchemaAndValue, name: string): Schem
 const FIELD_SCHEMAS = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
 
 export function fieldSchemas(struct: Schema): ReadonlyMap<string, Schema> {
-  let schemas = FIELD_SCHEMAS.get(struct);
-  if (schemas !== undefined) return schemas;
-  schemas = new Map(struct.fields?.map(({ field, schema }) => [field, schema]));
-  FIELD_SCHEMAS.set(struct, schemas);
-  return schemas;
+  return FIELD_SCHEMAS.getOrInsertComputed(struct, () => new Map(struct.fields?.map((one) => [one.field, one.schema])));
 }

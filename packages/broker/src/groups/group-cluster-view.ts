@@ -104,12 +104,10 @@ export class GroupClusterView implements ClusterView {
   }
 
   #hashOf(topic: TopicImage): bigint {
-    const known = this.#hashes.get(topic);
-    if (known !== undefined) return known;
-    const racks = Array.from(topic.partitions.keys(), (partition) => this.racksOf(topic.id, partition));
-    const hash = topicHash({ id: topic.id, name: topic.name, racks });
-    this.#hashes.set(topic, hash);
-    return hash;
+    return this.#hashes.getOrInsertComputed(topic, () => {
+      const racks = Array.from(topic.partitions.keys(), (partition) => this.racksOf(topic.id, partition));
+      return topicHash({ id: topic.id, name: topic.name, racks });
+    });
   }
 }
 

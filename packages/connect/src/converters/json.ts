@@ -1,5 +1,5 @@
 /** JSON, either plain or with each value's schema: `{"schema":{...},"payload":...}`. */
-import { TYPE_HEADERS } from "@vitrine/core";
+import { LruMap, TYPE_HEADERS } from "@vitrine/core";
 import { exactDigits, keepDigits } from "../values/exact-digits.ts";
 import { isMembers, jsonOf, parseJson, parseJsonData } from "../values/json-value.ts";
 import { choiceOf, converterForms } from "../values/readable-text.ts";
@@ -63,8 +63,8 @@ class WithSchemas implements Converter {
   readonly #readDefaults: Defaults;
   /** From `schema.content`: records are read as plain JSON of this schema. */
   readonly #configured: Schema | null = null;
-  readonly #written = new Map<Schema, string>();
-  readonly #read = new Map<string, Schema>();
+  readonly #written = new LruMap<Schema, string>(CACHED_SCHEMAS_MAX);
+  readonly #read = new LruMap<string, Schema>(CACHED_SCHEMAS_MAX);
 
   constructor(options: JsonOptions, readDefaults: Defaults, schemaContent: string) {
     this.#options = options;
@@ -109,20 +109,10 @@ class WithSchemas implements Converter {
   #schemaOf(json: ConnectValue): Schema | null {
     if (json === null) return null;
     const text = jsonOf(json);
-    let schema = this.#read.get(text);
-    if (schema !== undefined) return schema;
-    schema = readSchema(json, this.#readDefaults);
-    if (this.#read.size >= CACHED_SCHEMAS_MAX) this.#read.clear();
-    this.#read.set(text, schema);
-    return schema;
+    return this.#read.get(text) ?? this.#read.put(text, readSchema(json, this.#readDefaults));
   }
 
   #textOf(schema: Schema): string {
-    let text = this.#written.get(schema);
-    if (text !== undefined) return text;
-    text = schemaJson(schema, this.#options);
-    if (this.#written.size >= CACHED_SCHEMAS_MAX) this.#written.clear();
-    this.#written.set(schema, text);
-    return text;
+    return this.#written.get(schema) ?? this.#written.put(schema, schemaJson(schema, this.#options));
   }
 }

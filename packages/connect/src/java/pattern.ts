@@ -1,7 +1,7 @@
 /** Java regular expressions in settings, matched in bounded time. */
 import { createRequire } from "node:module";
 import { type Context, createContext, Script } from "node:vm";
-import { ownValue, portableSyntax } from "@vitrine/core";
+import { LruMap, ownValue, portableSyntax } from "@vitrine/core";
 
 export interface JavaPattern {
   /** Whether the whole text matches, as in Java's `Matcher.matches`. */
@@ -105,15 +105,10 @@ const CACHED_NAME_LENGTH_MAX = 256;
 
 /** The same few topic and table names are matched for every record. */
 function cached(matches: (text: string) => boolean): (text: string) => boolean {
-  const results = new Map<string, boolean>();
+  const results = new LruMap<string, boolean>(CACHED_NAMES_MAX);
   return (text) => {
     if (text.length > CACHED_NAME_LENGTH_MAX) return matches(text);
-    let result = results.get(text);
-    if (result === undefined) {
-      if (results.size >= CACHED_NAMES_MAX) results.clear();
-      results.set(text, (result = matches(text)));
-    }
-    return result;
+    return results.get(text) ?? results.put(text, matches(text));
   };
 }
 

@@ -1,4 +1,5 @@
 /** Transforms that use the whole record: its topic, offset, timestamp, key and headers. */
+import { LruMap } from "@vitrine/core";
 import { inferValue } from "../converters/simple-header.ts";
 import { type Entry, fromEntries } from "../values/exact-digits.ts";
 import { javaPattern, javaPatternError } from "../java/pattern.ts";
@@ -169,13 +170,6 @@ const CACHED_TOPICS_MAX = 1_000;
 
 export function topicRouter(regex: string, replacement: string): (topic: string) => string {
   const { matches, replaceFirst } = javaPattern(regex);
-  const routes = new Map<string, string>();
-  return (topic) => {
-    let routed = routes.get(topic);
-    if (routed !== undefined) return routed;
-    routed = matches(topic) ? replaceFirst(topic, replacement) : topic;
-    if (routes.size >= CACHED_TOPICS_MAX) routes.clear();
-    routes.set(topic, routed);
-    return routed;
-  };
+  const routes = new LruMap<string, string>(CACHED_TOPICS_MAX);
+  return (topic) => routes.get(topic) ?? routes.put(topic, matches(topic) ? replaceFirst(topic, replacement) : topic);
 }

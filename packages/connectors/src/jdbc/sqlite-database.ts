@@ -1,6 +1,7 @@
 /** A SQLite file, accessed in the task's own thread. */
 import { statSync } from "node:fs";
 import SqliteFile from "better-sqlite3";
+import { LruMap } from "@vitrine/core";
 import type { SqliteAddress } from "./connection-url.ts";
 import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, SqlValue, Table } from "./database.ts";
 import { PROGRESS_TABLE, qualified, quoted } from "./database.ts";
@@ -47,7 +48,7 @@ type ColumnInfo = [name: string, type: string, notNull: bigint, initial: SqlValu
 class SqliteDatabase implements Database {
   readonly dialect = "sqlite";
   readonly #file: SqliteFile.Database;
-  readonly #statements = new Map<string, SqliteFile.Statement<[SqlRow]>>();
+  readonly #statements = new LruMap<string, SqliteFile.Statement<[SqlRow]>>(STATEMENTS_MAX);
 
   constructor(file: SqliteFile.Database) {
     this.#file = file;
@@ -168,11 +169,6 @@ class SqliteDatabase implements Database {
   }
 
   #prepared(sql: string): SqliteFile.Statement<[SqlRow]> {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) {
-      if (this.#statements.size >= STATEMENTS_MAX) this.#statements.clear();
-      this.#statements.set(sql, (statement = this.#file.prepare<[SqlRow]>(sql)));
-    }
-    return statement;
+    return this.#statements.get(sql) ?? this.#statements.put(sql, this.#file.prepare<[SqlRow]>(sql));
   }
 }

@@ -3,7 +3,7 @@
  * such a record's fields in a header, from which the sink decodes them (IO44). Keys and values stay as they are.
  */
 import type { ConnectHeader, Schema } from "@vitrine/connect/plugin";
-import { TIMES_HEADER, TYPE_HEADERS } from "@vitrine/core";
+import { LruMap, TIMES_HEADER, TYPE_HEADERS } from "@vitrine/core";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "./field-type.ts";
 
 export type FieldTypes = ReadonlyMap<string, FieldType>;
@@ -17,7 +17,7 @@ const JSON_LABEL = /^(?:int32|int64|float64|boolean|string|struct)(?:\[\])*$/;
 
 const headerOfSchema = new WeakMap<Schema, string | null>();
 const typesOfSchema = new WeakMap<Schema, FieldTypes>();
-const typesOfHeader = new Map<string, FieldTypes>();
+const typesOfHeader = new LruMap<string, FieldTypes>(CACHED_HEADERS_MAX);
 
 /** The schema of the row in a Debezium envelope; null: it is not an envelope. */
 export function rowSchemaOf({ name, fields = [] }: Schema): Schema | null {
@@ -45,19 +45,15 @@ function typeList(schema: Schema): string | null {
 export function typeHeader(schema: Schema, part: Part): ConnectHeader | null {
   // The sink reads only structs as rows.
   if (part === "value" && schema.type !== "struct") return null;
-  let value = headerOfSchema.get(schema);
-  if (value === undefined) headerOfSchema.set(schema, (value = typeList(schema)));
+  const value = headerOfSchema.getOrInsertComputed(schema, typeList);
   return value === null ? null : { key: TYPE_HEADERS[part], schema: { type: "string" }, value };
 }
 
 export function typesFromSchema(schema: Schema): FieldTypes {
-  let types = typesOfSchema.get(schema);
-  if (types === undefined) {
+  return typesOfSchema.getOrInsertComputed(schema, () => {
     const { fields = [{ field: "", schema }] } = schema;
-    types = new Map(fields.map((one) => [one.field, fieldType(labelOf(one.schema))]));
-    typesOfSchema.set(schema, types);
-  }
-  return types;
+    return new Map(fields.map((one) => [one.field, fieldType(labelOf(one.schema))]));
+  });
 }
 
 export function headerText(headers: readonly ConnectHeader[], name: string): string | null {
@@ -77,12 +73,9 @@ export function sqlTimesOf(headers: readonly ConnectHeader[], topic: string): Fi
 }
 
 export function typesFromList(text: string): FieldTypes {
-  let types = typesOfHeader.get(text);
-  if (types === undefined) {
-    if (typesOfHeader.size >= CACHED_HEADERS_MAX) typesOfHeader.clear();
-    const labels = [...new URLSearchParams(text)];
-    types = new Map(labels.map(([name, label]) => [name, { ...fieldType(label), isFromHeader: true }]));
-    typesOfHeader.set(text, types);
-  }
-  return types;
+  const known = typesOfHeader.get(text);
+  if (known !== undefined) return known;
+  const labels = [...new URLSearchParams(text)];
+  const types: FieldTypes = new Map(labels.map(([name, label]) => [name, { ...fieldType(label), isFromHeader: true }]));
+  return typesOfHeader.put(text, types);
 }

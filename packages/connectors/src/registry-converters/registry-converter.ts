@@ -9,7 +9,7 @@ import {
   type Schema,
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
-import { schemaIdHeader } from "@vitrine/core";
+import { LruMap, schemaIdHeader } from "@vitrine/core";
 import { RegistryRejection, type RegisteredSchema } from "@vitrine/formats/registry-client";
 import type { ParsedSchema } from "@vitrine/formats/codecs";
 import { RetriableError } from "../retriable-error.ts";
@@ -66,10 +66,10 @@ class RegistryConverter implements Converter {
   readonly #registry: RegistryClient;
   readonly #load: () => Promise<RegistryFormat>;
   #loaded: Loaded | null = null;
-  readonly #readers = new Map<number | string, ReadsValue>();
-  readonly #writers = new Map<string, Writer>();
+  readonly #readers = new LruMap<number | string, ReadsValue>(CACHED_MAX);
+  readonly #writers = new LruMap<string, Writer>(CACHED_MAX);
   /** The inferred schemas of schemaless values, by subject, newest first. */
-  readonly #grown = new Map<string, readonly GrownWriter[]>();
+  readonly #grown = new LruMap<string, readonly GrownWriter[]>(CACHED_MAX);
   readonly #texts = new WeakMap<Schema, string>();
 
   constructor(settings: ConverterSettings, part: "key" | "value", load: () => Promise<RegistryFormat>) {
@@ -121,7 +121,7 @@ class RegistryConverter implements Converter {
         : this.#evolvedWriter(this.#loaded, subject, schema);
     return finding.then(
       (found) => {
-        putBounded(this.#writers, key, found);
+        this.#writers.set(key, found);
         return this.#write(found, subject, schema, data);
       },
       (error: unknown) => Promise.reject(schemaError(subject, error)),
@@ -142,7 +142,7 @@ class RegistryConverter implements Converter {
     try {
       const writer = await this.#evolvedWriter(loaded, subject, schema);
       const found = { schema, writer };
-      putBounded(this.#grown, subject, [found, ...(this.#grown.get(subject) ?? [])].slice(0, GROWN_MAX));
+      this.#grown.set(subject, [found, ...(this.#grown.get(subject) ?? [])].slice(0, GROWN_MAX));
       return found;
     } catch (error) {
       const status = rejectionStatus(error);
@@ -265,7 +265,7 @@ class RegistryConverter implements Converter {
 
   async #readerOf(loaded: Loaded, id: number | string): Promise<ReadsValue> {
     const reader = prepared(loaded, await this.#registry.byId(id), (parsed) => loaded.format.reader(parsed));
-    putBounded(this.#readers, id, reader);
+    this.#readers.set(id, reader);
     return reader;
   }
 }
@@ -298,9 +298,4 @@ function unfinishedError({ unfinished, message }: { readonly unfinished: string;
 function explained(formats: Loaded["formats"], what: string, error: unknown): Error {
   if (error instanceof RetriableError || error instanceof BudgetError) return error;
   return new Error(`${what}: ${formats.truncated((error as Error).message)}`, { cause: error });
-}
-
-function putBounded<Key, Value>(cache: Map<Key, Value>, key: Key, value: Value): void {
-  if (cache.size >= CACHED_MAX) cache.clear();
-  cache.set(key, value);
 }

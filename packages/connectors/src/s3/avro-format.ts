@@ -1,6 +1,7 @@
 /** Objects as Avro container files, each with one schema (IO85, IO86). */
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+import { LruMap } from "@vitrine/core";
 import { type AvroSchema, encodeAvro, parseSchemaText, resolveAvro } from "@vitrine/formats/codecs";
 import { avroFormat } from "../registry-converters/avro/avro-format.ts";
 import { ANYTHING, anything } from "./avro-anything.ts";
@@ -24,7 +25,7 @@ export function avroObjectFormat(config: S3Config): ObjectFormat {
     qualifiesBranches: false,
   });
   // A converter may create an equal schema for each record.
-  const byText = new Map<string, Pick<AvroEncoder, "id" | "avro" | "encode">>();
+  const byText = new LruMap<string, Pick<AvroEncoder, "id" | "avro" | "encode">>(ENCODERS_MAX);
   const compile = (text: string) => {
     if (byText.has(text)) return byText.get(text)!;
     const avro = parseSchemaText("AVRO", text, []) as AvroSchema | string;
@@ -32,8 +33,7 @@ export function avroObjectFormat(config: S3Config): ObjectFormat {
       throw new Error(`the record's schema is not valid in Avro: ${avro}; use a transform or another format.class`);
     const encode = async (rows: readonly unknown[]) =>
       avroContainer(avro.text, rows as readonly Uint8Array[], config["avro.codec"]);
-    if (byText.size >= ENCODERS_MAX) byText.clear();
-    return byText.set(text, { id: text, avro, encode }).get(text)!;
+    return byText.put(text, { id: text, avro, encode });
   };
   const schemaless: AvroEncoder = {
     ...compile(ANYTHING),

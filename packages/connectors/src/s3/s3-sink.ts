@@ -105,13 +105,10 @@ class S3SinkTask implements SinkTask {
   }
 
   #bufferOf(partition: TopicPartition): PartitionBuffer {
-    let buffer = this.#buffers.get(idOf(partition));
-    if (buffer === undefined) {
+    return this.#buffers.getOrInsertComputed(idOf(partition), () => {
       const { "flush.size": records, "rotate.interval.ms": spanMs } = this.#config;
-      buffer = new PartitionBuffer({ records, bytes: BATCH_BYTES_MAX, spanMs: spanMs > 0 ? spanMs : Infinity });
-      this.#buffers.set(idOf(partition), buffer);
-    }
-    return buffer;
+      return new PartitionBuffer({ records, bytes: BATCH_BYTES_MAX, spanMs: spanMs > 0 ? spanMs : Infinity });
+    });
   }
 
   #prepare(record: SinkRecord, arrivedMs: number): Buffered {

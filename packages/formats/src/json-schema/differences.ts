@@ -131,13 +131,11 @@ class Comparison {
   }
 
   #alternativesOf(branches: unknown, document: string): Alternatives {
-    let alternatives = this.#alternatives.get(branches);
-    if (alternatives === undefined) {
-      const resolve = (schema: JsonSchema) => this.#sides.reader.resolved({ schema, document }).schema;
-      alternatives = new Alternatives(listOf(branches), this.#equality, resolve);
-      this.#alternatives.set(branches, alternatives);
-    }
-    return alternatives;
+    const resolve = (schema: JsonSchema) => this.#sides.reader.resolved({ schema, document }).schema;
+    return this.#alternatives.getOrInsertComputed(
+      branches,
+      () => new Alternatives(listOf(branches), this.#equality, resolve),
+    );
   }
 
   #plain(pair: Pair): readonly Difference[] {

@@ -3,6 +3,7 @@
  * run in V8, which backtracks, under the time budget.
  */
 import { RE2JS } from "re2js";
+import { LruMap } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
 
 export type Pattern = (text: string) => boolean;
@@ -13,11 +14,10 @@ const TOKENS = /\\u\{\w+\}|\\u\w{4}|\\[pP]\{[^}]*\}|\\.|\[\^?\]?|./gsu;
 const SAME_ESCAPE = /^\\(?:[dDwWtnrfvx]|[^\w]|[pP]\{[LMNPSZ][a-z]?\})$/;
 
 const CACHED_MAX = 1_000;
-const cache = new Map<string, Pattern | null>();
+const cache = new LruMap<string, Pattern | null>(CACHED_MAX);
 
 /** For comparing schemas; false if the pattern is invalid. */
 export function matches(pattern: string, text: string): boolean {
-  if (cache.size >= CACHED_MAX) cache.clear();
   if (!cache.has(pattern)) cache.set(pattern, compilePattern(pattern));
   return cache.get(pattern)?.(text) ?? false;
 }

@@ -1,5 +1,5 @@
 /** The output of PRINT: each record in the first format that fits it and the records before it (XF16). */
-import { schemaIdHeader } from "@vitrine/core";
+import { LruMap, schemaIdHeader } from "@vitrine/core";
 import { parseWithSource } from "@vitrine/formats/json";
 import type { FetchedSchema } from "@vitrine/formats/registry-client";
 import type { Header } from "@vitrine/streams";
@@ -55,7 +55,7 @@ export class RecordPrinter {
   readonly #keys = new FormatGuess();
   readonly #values = new FormatGuess();
   /** By schema id and, for Protobuf, message. */
-  readonly #renderers = new Map<string, Renderer>();
+  readonly #renderers = new LruMap<string, Renderer>(RENDERERS_MAX);
   readonly #failedIds = new Set<number | string>();
   readonly #unknownIds = new Set<number | string>();
   #printed = { key: "", value: "" };
@@ -138,7 +138,6 @@ export class RecordPrinter {
       if (this.#unknownIds.has(id)) return [];
       const schema = this.#lookUp(id);
       const render = rendererFor(schema, payload);
-      if (this.#renderers.size >= RENDERERS_MAX) this.#renderers.clear();
       this.#renderers.set(schema.type === "PROTOBUF" ? message : String(id), render);
       return [render(payload)];
     } catch (error) {

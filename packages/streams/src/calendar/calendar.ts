@@ -1,4 +1,5 @@
 /** Divides time into the days, weeks, months, quarters or years of a time zone. See SPEC.md. */
+import { LruMap } from "@vitrine/core";
 import { instantOf, type ZoneRules } from "@vitrine/formats/time-zone";
 import type { Window } from "../api/record.ts";
 import type { CalendarUnit } from "./calendar-unit.ts";
@@ -28,7 +29,7 @@ export class Calendar {
   readonly #unit: CalendarUnit;
   readonly #zone: ZoneRules;
   /** By local day, so that most records need no date arithmetic. */
-  readonly #periods = new Map<number, Window>();
+  readonly #periods = new LruMap<number, Window>(CACHED_DAYS_MAX);
 
   constructor(unit: CalendarUnit, zone: ZoneRules) {
     this.#unit = unit;
@@ -55,8 +56,6 @@ export class Calendar {
     if (known !== undefined) return known;
     const [first, next] = daysOfPeriod(this.#unit, day);
     const period = { startMs: instantOf(first * DAY_MS, this.#zone), endMs: instantOf(next * DAY_MS, this.#zone) };
-    if (this.#periods.size >= CACHED_DAYS_MAX) this.#periods.clear();
-    this.#periods.set(day, period);
-    return period;
+    return this.#periods.put(day, period);
   }
 }

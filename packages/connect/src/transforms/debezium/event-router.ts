@@ -1,4 +1,5 @@
 /** Debezium's outbox transform: a row inserted into an outbox table becomes a message in the topic that it names. */
+import { LruMap } from "@vitrine/core";
 import { jsonOf } from "../../values/json-value.ts";
 import { kindOf } from "../../values/typed-value.ts";
 import { javaPatternError } from "../../java/pattern.ts";
@@ -201,15 +202,11 @@ const CACHED_SCHEMAS_MAX = 1_000;
 
 /** Returns one object for equal schemas, because converters cache their work by a schema's identity. */
 function schemaCache(): (schema: Schema) => Schema {
-  const schemas = new Map<string, Schema>();
+  const schemas = new LruMap<string, Schema>(CACHED_SCHEMAS_MAX);
   return (schema) => {
     const text = JSON.stringify(schema, (_name, member: unknown) =>
       typeof member === "bigint" ? String(member) : member,
     );
-    if (!schemas.has(text)) {
-      if (schemas.size >= CACHED_SCHEMAS_MAX) schemas.clear();
-      schemas.set(text, schema);
-    }
-    return schemas.get(text)!;
+    return schemas.get(text) ?? schemas.put(text, schema);
   };
 }

@@ -1,5 +1,5 @@
 /** Debezium's "unwrap" transform: a change event becomes the row after the change. */
-import { CHANGE_HEADER, TRUNCATE_HEADER, ownValue } from "@vitrine/core";
+import { CHANGE_HEADER, LruMap, ownValue, TRUNCATE_HEADER } from "@vitrine/core";
 import type { Entry } from "../../values/exact-digits.ts";
 import { isMembers } from "../../values/json-value.ts";
 import { kindOf } from "../../values/typed-value.ts";
@@ -237,14 +237,13 @@ const CACHED_FIELD_LISTS_MAX = 1_000;
 function fieldDropper(config: Config): (record: ConnectRecord) => ConnectRecord {
   const header = config["drop.fields.header.name"];
   if (header === "") return (record) => record;
-  const droppers = new Map<string, (data: SchemaAndValue) => SchemaAndValue>();
+  const droppers = new LruMap<string, (data: SchemaAndValue) => SchemaAndValue>(CACHED_FIELD_LISTS_MAX);
   const without = (data: SchemaAndValue, listed: readonly string[]) => {
     const onlyOptional = config["drop.fields.keep.schema.compatible"] && Boolean(data.schema);
     const names = onlyOptional ? listed.filter((name) => fieldSchema(data.schema, name)?.optional) : listed;
     if (names.length === 0) return data;
     const key = JSON.stringify(names);
     if (!droppers.has(key)) {
-      if (droppers.size >= CACHED_FIELD_LISTS_MAX) droppers.clear();
       const rename = (name: string) => (names.includes(name) ? null : name);
       droppers.set(key, fieldRenamer(NAME, rename, config["replace.null.with.default"]));
     }

@@ -1,4 +1,5 @@
 /** The columns of the target tables, which are created or added if the settings allow it (IO43). */
+import { LruMap } from "@vitrine/core";
 import { type Column, type Database, type Table, qualified, quoted } from "../database.ts";
 import { type Binder, binderFor } from "./column-value.ts";
 import { type Cell, kindOf, objectIn } from "./cell.ts";
@@ -27,7 +28,7 @@ const asciiLowerCase = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => l
 export class TableShapes {
   readonly #database: Database;
   readonly #options: SinkOptions;
-  readonly #tables = new Map<string, TargetTable>();
+  readonly #tables = new LruMap<string, TargetTable>(CACHED_TABLES_MAX);
 
   constructor(database: Database, options: SinkOptions) {
     this.#database = database;
@@ -114,9 +115,7 @@ export class TableShapes {
     const lowerCase = new Map(ignoresCase ? columns.map((column) => [asciiLowerCase(column.name), column]) : []);
     const column = (field: string) => exact.get(field) ?? lowerCase.get(asciiLowerCase(field));
     const table = { ...found, columns, column, hasJsonKeys: await this.#hasJsonKeys(found, column) };
-    if (this.#tables.size >= CACHED_TABLES_MAX) this.#tables.clear();
-    this.#tables.set(name, table);
-    return table;
+    return this.#tables.put(name, table);
   }
 
   /** An existing table may store a text key whole. In another form, changes would not find their rows (IO44a). */

@@ -1,6 +1,6 @@
 /** Converts tuples to structs. A value that does not fit its field changes the schema of that record only (IO55). */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { objectOf } from "@vitrine/core";
+import { LruMap, objectOf } from "@vitrine/core";
 import { labelOf } from "../../jdbc/field-type.ts";
 import { unavailableValue } from "../../unavailable-value.ts";
 import { type Tuple, UNCHANGED } from "../database/pgoutput.ts";
@@ -45,7 +45,7 @@ export class RowFormat {
   readonly #options: RowOptions;
   readonly #schema: Schema;
   /** By the fields that differ, so that converters see the same schema object again. */
-  readonly #variants = new Map<string, RowFormat>();
+  readonly #variants = new LruMap<string, RowFormat>(VARIANTS_MAX);
   readonly #hiddenTypes = new WeakMap<Schema, readonly string[]>();
 
   constructor(fields: readonly Field[], options: RowOptions) {
@@ -102,7 +102,6 @@ export class RowFormat {
         if (needs[at] === "tolerant") return this.#tolerant(field, problems[at]!);
         return needs[at] === "nullable" ? nullable(field) : field;
       });
-      if (this.#variants.size >= VARIANTS_MAX) this.#variants.clear();
       this.#variants.set(signature, (variant = new RowFormat(fields, this.#options)));
     }
     return variant;

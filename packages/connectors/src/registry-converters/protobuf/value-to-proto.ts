@@ -103,13 +103,10 @@ export class ValueWriter {
   }
 
   #fields(message: DescMessage): ReadonlyMap<string, DescField> {
-    let fields = this.#targets.get(message);
-    if (fields === undefined) {
+    return this.#targets.getOrInsertComputed(message, () => {
       const byJsonName = message.fields.map((field) => [field.jsonName, field] as const);
-      fields = new Map([...byJsonName, ...message.fields.map((field) => [field.name, field] as const)]);
-      this.#targets.set(message, fields);
-    }
-    return fields;
+      return new Map([...byJsonName, ...message.fields.map((field) => [field.name, field] as const)]);
+    });
   }
 }
 
