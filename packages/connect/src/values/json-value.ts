@@ -15,7 +15,7 @@ function writable(value: ConnectValue): unknown {
   if (typeof value === "bigint") return exactNumber(value);
   if (typeof value === "number" && !isJsonNumber(value)) return value === 0 ? exactNumber("-0.0") : String(value);
   if (value === null || typeof value !== "object") return value;
-  if (value instanceof Uint8Array) return base64Of(value);
+  if (value instanceof Uint8Array) return value.toBase64();
   const member = (name: string, of: ConnectValue) => {
     const digits = exactDigits(value, name);
     if (digits !== undefined) return JSON.rawJSON(digits);
@@ -23,10 +23,6 @@ function writable(value: ConnectValue): unknown {
   };
   if (isList(value)) return value.map((item, at) => member(String(at), item));
   return objectOf(Object.entries(value).map(([name, of]) => [name, member(name, of)]));
-}
-
-export function base64Of(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
 }
 
 export function isList(value: object): value is readonly ConnectValue[] {

@@ -3,7 +3,6 @@ import { javaDateFormat } from "../java/date-format.ts";
 import { DATE, DECIMAL, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { decimalText } from "./decimal.ts";
 import { exactDigits } from "./exact-digits.ts";
-import { base64Of } from "./json-value.ts";
 import { shortestFloat32 } from "./numbers.ts";
 import { readableText, type ValueForms } from "./readable-text.ts";
 import { dataJson } from "./typed-json.ts";
@@ -16,7 +15,7 @@ export function valueText(data: SchemaAndValue, forms: ValueForms = { numericDec
   if (typeof value === "string") return value;
   const readable = schema && readableText(schema, value, forms);
   if (readable) return readable;
-  if (value instanceof Uint8Array) return schema?.name === DECIMAL ? decimalText(schema, value) : base64Of(value);
+  if (value instanceof Uint8Array) return schema?.name === DECIMAL ? decimalText(schema, value) : value.toBase64();
   if (typeof value === "object") return dataJson(data, { ...forms, defaults: "absent" });
   if (typeof value === "boolean") return String(value);
   if (schema?.name === DATE) return dateText("yyyy-MM-dd", Number(value) * DAY_MS);

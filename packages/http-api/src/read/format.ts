@@ -26,7 +26,7 @@ export function valueText(value: Uint8Array, format: ValueFormat): ValueText {
     const text = format === "text" || isUtf8(value) ? quoted(utf8(value)) : null;
     if (text !== null) return { json: text, encoding: "text" };
   }
-  return { json: `"${base64(value)}"`, encoding: "base64" };
+  return { json: `"${value.toBase64()}"`, encoding: "base64" };
 }
 
 /**
@@ -55,10 +55,6 @@ function utf8(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 }
 
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
-}
-
 /** Bytes as a JSON string when they are UTF-8, else null. */
 export function textOrNull(bytes: Uint8Array): string | null {
   return isUtf8(bytes) ? JSON.stringify(utf8(bytes)) : null;
@@ -70,7 +66,7 @@ export function headersJson(headers: readonly RecordHeader[]): string {
     const name = JSON.stringify(key);
     if (value === null) return `[${name},null]`;
     const text = textOrNull(value);
-    return text === null ? `[${name},"${base64(value)}","base64"]` : `[${name},${text}]`;
+    return text === null ? `[${name},"${value.toBase64()}","base64"]` : `[${name},${text}]`;
   });
   return `[${pairs.join(",")}]`;
 }

@@ -11,8 +11,6 @@ import type { RouteList } from "./route-list.ts";
 
 const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
 
-const base64Of = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
-
 export function schemaCodecRoutes(routes: RouteList, context: HttpContext): void {
   const limits = { idleMs: context.limits.bufferedBodyIdleMs, bytesMax: context.limits.bufferedBodyBytes };
   addRoute(routes, "POST", "/topics/:topic/decode", {
@@ -72,10 +70,10 @@ export function schemaCodecRoutes(routes: RouteList, context: HttpContext): void
           if ("fault" in one && one.unfinished === "busy") throwProblem(encodingProblem(one));
           const [index, { in_header: isInHeader }] = group[at]!;
           if ("fault" in one) results[index] = { fault: one.fault };
-          else if (isInHeader !== true) results[index] = { base64: base64Of(one.bytes) };
+          else if (isInHeader !== true) results[index] = { base64: one.bytes.toBase64() };
           else {
             const { bytes, header } = writer.withHeader(one.bytes);
-            results[index] = { base64: base64Of(bytes), schema_header: base64Of(header) };
+            results[index] = { base64: bytes.toBase64(), schema_header: header.toBase64() };
           }
         }
       }

@@ -1,7 +1,6 @@
 /** Order and equality for sorting and grouping: NULL equals NULL and is smallest; NaN equals NaN and is largest. */
 import type { Big } from "big.js";
 import type { SqlType } from "../language/types.ts";
-import { formatBase64 } from "./text.ts";
 import type { Row, Value } from "./value.ts";
 
 type Comparator = (a: Value, b: Value) => number;
@@ -39,7 +38,7 @@ export function identityFor(type: SqlType): (value: Value) => Value {
 export function canonicalText(value: Value): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value !== "object" || value === null) return String(value);
-  if (value instanceof Uint8Array) return `'${formatBase64(value)}'`;
+  if (value instanceof Uint8Array) return `'${value.toBase64()}'`;
   if (Array.isArray(value)) return `[${(value as Row).map(canonicalText).join(",")}]`;
   if (value instanceof Map)
     return `{${Array.from(value as Entries, canonicalText)

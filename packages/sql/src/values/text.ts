@@ -7,10 +7,6 @@ import type { Row, Value } from "./value.ts";
 
 type Formatter = (value: Value) => string;
 
-export function formatBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
-}
-
 /** NULL becomes `null`, and BYTES become base64. */
 export function textFormatterFor(type: SqlType): Formatter {
   const format = nonNullFormatterFor(type);
@@ -30,7 +26,7 @@ function nonNullFormatterFor(type: SqlType): (value: never) => string {
     case "DECIMAL":
       return (value: Big) => value.toFixed(type.scale);
     case "BYTES":
-      return formatBase64;
+      return (value: Uint8Array) => value.toBase64();
     case "DATE":
       return formatDate;
     case "TIME":

@@ -34,7 +34,7 @@ export function fieldsToJson(fields: Fields, output: Output, depth = 0): unknown
   if (typeName === "google.protobuf.Any") return anyToJson(fields, output, depth);
   if (!hasSpecialJson(typeName)) return objectFor(output, membersOf(fields, output, depth));
   const json = specialJson(fields, (type, item) => itemToJson(type, item, output, depth));
-  return json === undefined ? { [UNKNOWN]: base64(encodeFields(fields)) } : json;
+  return json === undefined ? { [UNKNOWN]: encodeFields(fields).toBase64() } : json;
 }
 
 function membersOf(fields: Fields, output: Output, depth: number): Member[] {
@@ -84,7 +84,7 @@ function fieldToJson(field: Field, entries: readonly Entry[] | undefined, output
 function itemToJson(type: ItemType, item: Item, output: Output, depth: number): unknown {
   if (item instanceof Fields) return fieldsToJson(item, output, depth + 1);
   if (type.scalar === ScalarType.STRING) return bufferOf(item as Uint8Array).toString();
-  if (item instanceof Uint8Array) return output.isNative ? Buffer.from(item) : base64(item);
+  if (item instanceof Uint8Array) return output.isNative ? Buffer.from(item) : item.toBase64();
   if (typeof item === "bigint")
     return !output.isNative ? String(item) : Number.isSafeInteger(Number(item)) ? Number(item) : item;
   if (typeof item === "boolean") return item;
@@ -100,7 +100,7 @@ function anyToJson(any: Fields, output: Output, depth: number): unknown {
     Buffer,
   ];
   if (any.unknown.length > 0 || !isUtf8(url) || (url.length === 0 && bytes.length > 0))
-    return { [UNKNOWN]: base64(encodeFields(any)) };
+    return { [UNKNOWN]: encodeFields(any).toBase64() };
   if (url.length === 0) return {};
   const name = url.toString();
   const type = anyType(name, output.types);
@@ -113,9 +113,5 @@ function anyToJson(any: Fields, output: Output, depth: number): unknown {
     rethrowIfOutOfSteps(error);
     // The content of an Any is opaque to its message, so malformed content does not invalidate the record.
   }
-  return { [UNKNOWN]: base64(bytes), "@type": name };
-}
-
-function base64(bytes: Uint8Array): string {
-  return bufferOf(bytes).toString("base64");
+  return { [UNKNOWN]: bytes.toBase64(), "@type": name };
 }

@@ -18,7 +18,6 @@ import {
 } from "../../language/types.ts";
 import { parseDecimal } from "../../values/decimal.ts";
 import { jsonWriterFor } from "../../values/json-text.ts";
-import { formatBase64 } from "../../values/text.ts";
 import type { Value } from "../../values/value.ts";
 import { jsonReaderFor } from "../json-reader.ts";
 import { jsonEncoderFor } from "../json-writer.ts";
@@ -97,7 +96,7 @@ function decimalShape(parameters: Keywords, isBase64: boolean): Shape {
   if (!isBase64) return plainShape(type);
   const read = (data: unknown) =>
     typeof data === "string" ? readDecimal(parseBase64(data), type.scale) : parseDecimal(JSON.stringify(data));
-  return { ...scalarShape(type, read, (value: Big) => formatBase64(unscaledBytes(value, type.scale))), isBinary: true };
+  return { ...scalarShape(type, read, (value: Big) => unscaledBytes(value, type.scale).toBase64()), isBinary: true };
 }
 
 /** A value of several types, or of any, is a STRING. */
