@@ -23,7 +23,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     kafka-client kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
   // The mirror connector reads another cluster with the client.
   "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/files
-    formats/decimal formats/decimal-bytes formats/logical-time formats/time-zone
+    formats/decimal formats/decimal-bytes formats/epoch-days formats/logical-time formats/time-zone
     formats/json formats/lines formats/registry-client kafka-client kafka-client/engine kafka-client/network-engine
     protocol/types security/authentication`,
   "packages/coordinators/src/group": "core protocol/types",
@@ -67,7 +67,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
   "packages/sql": `api api/connect-statuses core formats/codecs formats/decimal formats/decimal-bytes formats/json
-    formats/lines formats/logical-time formats/registry-client
+    formats/epoch-days formats/lines formats/logical-time formats/registry-client
     formats/subject-names formats/time-zone http-server http-server/http2 kafka-client kafka-client/engine
     protocol protocol/types security streams streams/calendar streams/embedding
     streams/shared-engine streams/shared-serdes`,

@@ -2,6 +2,7 @@
  * The dates and times of Kafka Connect and Debezium, which count days or fractions of a second, as ISO 8601 text and
  * back. No digit is lost, and no text has a zone. It uses no Node API.
  */
+import { epochDayOf, isoDateText } from "./epoch-days.ts";
 
 export interface LogicalTime {
   /** `2024-03-15`, `10:00:00.5`, `-0043-03-15T10:00:00` or `infinity`. Each count has one text. */
@@ -11,29 +12,15 @@ export interface LogicalTime {
 }
 
 const DAY_SECONDS = 86_400;
-/** The Gregorian calendar repeats every 400 years, which extends `Date` to PostgreSQL's range. */
-const ERA_DAYS = 146_097;
 const DATE = /^(\d{4}|[+-]\d{4,9})-(\d\d)-(\d\d)$/;
 const TIME = /^(-?)(\d{2,13}):([0-5]\d):([0-5]\d)(?:\.(\d{1,9}))?$/;
 
 const two = (number: number) => (number < 10 ? `0${number}` : String(number));
 
-/** As in ISO 8601, 1 BC is the year 0, and a year beyond 9999 has a sign. */
-function dateText(days: number): string {
-  const eras = Math.floor(days / ERA_DAYS);
-  const date = new Date((days - eras * ERA_DAYS) * DAY_SECONDS * 1_000);
-  const year = date.getUTCFullYear() + eras * 400;
-  const sign = year < 0 ? "-" : year > 9_999 ? "+" : "";
-  return `${sign}${String(Math.abs(year)).padStart(4, "0")}-${two(date.getUTCMonth() + 1)}-${two(date.getUTCDate())}`;
-}
-
 function daysOf(text: string): bigint | null {
   const [, year, month, day] = DATE.exec(text) ?? [];
-  const eras = Math.floor((Number(year) - 2_000) / 400);
-  const date = new Date(Date.UTC(Number(year) - eras * 400, Number(month) - 1, Number(day)));
-  // February 30 would become a day in March.
-  if (date.getUTCMonth() !== Number(month) - 1) return null;
-  return BigInt(date.getTime() / (DAY_SECONDS * 1_000) + eras * ERA_DAYS);
+  const days = epochDayOf(Number(year), Number(month), Number(day));
+  return Number.isNaN(days) ? null : BigInt(days);
 }
 
 /** Whole seconds, rounded down, and the remaining units. Most counts need no bigint arithmetic, which is slow. */
@@ -71,7 +58,7 @@ function timestamp(digits: number): LogicalTime {
     textOf(count) {
       const [seconds, units] = split(count, digits);
       const days = Math.floor(seconds / DAY_SECONDS);
-      return `${dateText(days)}T${clockText(seconds - days * DAY_SECONDS, units, digits)}`;
+      return `${isoDateText(days)}T${clockText(seconds - days * DAY_SECONDS, units, digits)}`;
     },
     countOf(text) {
       const [, date = "", clock = ""] = /^([^T]+)T((?:[01]\d|2[0-3]):[\d:.]+)Z?$/.exec(text) ?? [];
@@ -95,7 +82,7 @@ function withInfinities(finite: LogicalTime, ...pairs: readonly [Infinities, ...
 }
 
 const DAYS: LogicalTime = {
-  textOf: (count) => dateText(Number(count)),
+  textOf: (count) => isoDateText(Number(count)),
   countOf: (text) => daysOf(text.replace(/Z$/, "")),
 };
 /** Debezium may or may not scale these microseconds to milliseconds. */

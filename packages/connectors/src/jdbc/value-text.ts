@@ -1,11 +1,9 @@
 /** Connect's encodings of decimals, dates and times as SQL literals, and back, without losing a digit. */
 import { formatDecimal, normalizeDecimal, truncateToScale } from "@vitrine/formats/decimal";
 import { unscaledOf } from "@vitrine/formats/decimal-bytes";
+import { dateOfEpochDay, epochDayOf } from "@vitrine/formats/epoch-days";
 
 const DAY_SECONDS = 86_400n;
-/** The Gregorian calendar repeats every 400 years, which extends `Date` to PostgreSQL's range. */
-const ERA_DAYS = 146_097;
-const DAY_MS = 86_400_000;
 
 const two = (number: number | bigint) => String(number).padStart(2, "0");
 
@@ -34,11 +32,9 @@ export function shortestFloat32(value: number): number {
 
 /** `2026-01-31`, with `time` appended before the era, as in `0044-03-15 12:00:00 BC`. */
 export function dateText(epochDays: number, time = ""): string {
-  const eras = Math.floor(epochDays / ERA_DAYS);
-  const date = new Date((epochDays - eras * ERA_DAYS) * DAY_MS);
-  const year = date.getUTCFullYear() + eras * 400;
+  const { year, month, day } = dateOfEpochDay(epochDays);
   const yearText = String(year > 0 ? year : 1 - year).padStart(4, "0");
-  return `${yearText}-${two(date.getUTCMonth() + 1)}-${two(date.getUTCDate())}${time}${year > 0 ? "" : " BC"}`;
+  return `${yearText}-${two(month)}-${two(day)}${time}${year > 0 ? "" : " BC"}`;
 }
 
 /** `12:30:00.123456`, with nine digits only if they are needed. Hours are not limited to a day. */
@@ -82,11 +78,10 @@ export function parseTimestamp(text: string): ParsedTimestamp | null {
   const timeUs = parseTimeUs(time);
   if (yearText === undefined || timeUs === null) return null;
   const year = era === undefined ? Number(yearText) : 1 - Number(yearText);
-  const eras = Math.floor((year - 2000) / 400);
-  const date = new Date(Date.UTC(year - eras * 400, Number(month) - 1, Number(day)));
-  if (date.getUTCMonth() !== Number(month) - 1) return null;
+  const days = epochDayOf(year, Number(month), Number(day));
+  if (Number.isNaN(days)) return null;
   const digits = (offset ?? "").replaceAll(/\D/g, "").padEnd(4, "0");
   const minutes = (Number(digits.slice(0, 2)) * 60 + Number(digits.slice(2))) * (offset?.startsWith("-") ? -1 : 1);
-  const seconds = BigInt(date.getTime() / DAY_MS + eras * ERA_DAYS) * DAY_SECONDS - BigInt(minutes * 60);
+  const seconds = BigInt(days) * DAY_SECONDS - BigInt(minutes * 60);
   return { microseconds: seconds * 1_000_000n + timeUs, hasOffset: offset !== undefined };
 }

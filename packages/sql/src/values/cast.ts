@@ -1,5 +1,6 @@
 /** Conversions between types: explicit casts, and the subset that is applied implicitly. */
 import { Big } from "big.js";
+import { isoDateText } from "@vitrine/formats/epoch-days";
 import { ValueError } from "../language/errors.ts";
 import { arrayType, DOUBLE, isSameType, mapType, type SqlType, structType, type TypeOf } from "../language/types.ts";
 import { type Long, parseLong, toInteger, toLong } from "./bigint.ts";
@@ -11,7 +12,6 @@ import { textFormatterFor } from "./text.ts";
 import {
   dateOfTimestamp,
   DAY_MS,
-  formatDate,
   parseDate,
   parseTime,
   parseTimestamp,
@@ -60,7 +60,7 @@ function nonNullCasterFor(from: SqlType, to: SqlType, special?: SpecialCasts): N
 
 function startOfDay(days: number): number {
   if (Number.isSafeInteger(days * DAY_MS)) return days * DAY_MS;
-  throw outOfRange(formatDate(days), "TIMESTAMP", "DATE");
+  throw outOfRange(isoDateText(days), "TIMESTAMP", "DATE");
 }
 
 function parserFor(to: SqlType): ((text: string) => Value) | null {

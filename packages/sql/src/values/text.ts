@@ -1,8 +1,9 @@
 /** The result of CAST to STRING. Compound values have the forms of Java's lists, maps and Connect's structs. */
 import type { Big } from "big.js";
+import { isoDateText } from "@vitrine/formats/epoch-days";
 import type { SqlType } from "../language/types.ts";
 import { formatDouble } from "./double.ts";
-import { formatDate, formatTime, formatTimestamp } from "./time.ts";
+import { formatTime, formatTimestamp } from "./time.ts";
 import type { Row, Value } from "./value.ts";
 
 type Formatter = (value: Value) => string;
@@ -28,7 +29,7 @@ function nonNullFormatterFor(type: SqlType): (value: never) => string {
     case "BYTES":
       return (value: Uint8Array) => value.toBase64();
     case "DATE":
-      return formatDate;
+      return isoDateText;
     case "TIME":
       return formatTime;
     case "TIMESTAMP":

@@ -1,4 +1,5 @@
 /** ISO 8601 text of DATE, TIME and TIMESTAMP values. The parsers throw a `ValueError`. */
+import { isoDateText } from "@vitrine/formats/epoch-days";
 import type { SqlType } from "../language/types.ts";
 import { invalidText } from "./invalid-value.ts";
 
@@ -11,8 +12,6 @@ export const COMPUTED_DURATION: SqlType = { kind: "BIGINT" };
 export const isDateText = (value: unknown): boolean => typeof value === "string" && /^\d{4}-\d\d-\d\d$/.test(value);
 
 export const DAY_MS = 86_400_000;
-/** The Gregorian calendar repeats every 400 years. */
-const CYCLE_DAYS = 146_097;
 
 const DATE = String.raw`(\d{4}|[+-]\d{4,6})(?:-(\d\d)(?:-(\d\d))?)?`;
 const TIME = String.raw`(\d\d)(?::(\d\d)(?::(\d\d)(?:\.(\d{0,9}))?)?)?`;
@@ -73,15 +72,6 @@ export function dateOfTimestamp(ms: number): number {
 
 const pad = (value: number, digits: number): string => String(value).padStart(digits, "0");
 
-export function formatDate(days: number): string {
-  // A DATE can exceed the range of `Date`.
-  const cycles = Math.floor(days / CYCLE_DAYS);
-  const date = new Date((days - cycles * CYCLE_DAYS) * DAY_MS);
-  const year = date.getUTCFullYear() + cycles * 400;
-  const yearText = year < 0 ? `-${pad(-year, 4)}` : `${year > 9_999 ? "+" : ""}${pad(year, 4)}`;
-  return `${yearText}-${pad(date.getUTCMonth() + 1, 2)}-${pad(date.getUTCDate(), 2)}`;
-}
-
 function formatSeconds(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   return `${pad(Math.floor(seconds / 3_600), 2)}:${pad(Math.floor(seconds / 60) % 60, 2)}:${pad(seconds % 60, 2)}`;
@@ -93,5 +83,5 @@ export function formatTime(ms: number): string {
 
 export function formatTimestamp(ms: number): string {
   const time = timeOfTimestamp(ms);
-  return `${formatDate(dateOfTimestamp(ms))}T${formatSeconds(time)}.${pad(time % 1_000, 3)}`;
+  return `${isoDateText(dateOfTimestamp(ms))}T${formatSeconds(time)}.${pad(time % 1_000, 3)}`;
 }

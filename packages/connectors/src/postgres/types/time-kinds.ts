@@ -1,12 +1,12 @@
 /** Dates, times and intervals in each `time.precision.mode`, from ISO output in UTC. */
 import { DATE, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { epochDayOf } from "@vitrine/formats/epoch-days";
 import type { PostgresSourceConfig } from "../settings.ts";
 import { UnrepresentableValue, type ValueKind, int64, logical } from "./value-kind.ts";
 
 type TimeMode = PostgresSourceConfig["time.precision.mode"];
 
 const DAY_US = 86_400_000_000;
-const DAYS_PER_400_YEARS = 146_097;
 /** What Debezium sends for `infinity` and `-infinity`, in milliseconds or microseconds alike. */
 const INFINITY = 9_223_372_036_825_200_000n;
 const NEGATIVE_INFINITY = -9_223_372_036_832_400_000n;
@@ -141,11 +141,7 @@ function parse(text: string): DateTime {
   return { year: era === undefined ? Number(year) : 1 - Number(year), month, day, time };
 }
 
-/** PostgreSQL's years exceed those of `Date`, but the calendar repeats every 400 years. */
-function epochDay({ year, month, day }: DateTime): number {
-  const cycles = Math.floor((year - 2000) / 400);
-  return Date.UTC(year - cycles * 400, Number(month) - 1, Number(day)) / 86_400_000 + cycles * DAYS_PER_400_YEARS;
-}
+const epochDay = ({ year, month, day }: DateTime) => epochDayOf(year, Number(month), Number(day));
 
 function isoDate({ year, month, day }: DateTime): string {
   const sign = year < 0 ? "-" : year > 9999 ? "+" : "";

@@ -1,5 +1,6 @@
 /** Protobuf, with the types that Confluent's converter gives its schemas. */
 import type { DescField, DescMessage, ParsedSchema, ProtobufSchema } from "@vitrine/formats/codecs";
+import { isoDateText } from "@vitrine/formats/epoch-days";
 import { formats } from "@vitrine/streams/shared-serdes";
 import type { Big } from "big.js";
 import type { Format } from "../../catalog/definitions.ts";
@@ -17,7 +18,7 @@ import {
   TIMESTAMP,
 } from "../../language/types.ts";
 import { toLong } from "../../values/bigint.ts";
-import { DAY_MS, formatDate, formatTimestamp, parseDate, parseTimestamp } from "../../values/time.ts";
+import { DAY_MS, formatTimestamp, parseDate, parseTimestamp } from "../../values/time.ts";
 import type { Value } from "../../values/value.ts";
 import type { RowCodec } from "../codec.ts";
 import { integerReaderFor, textParserFor } from "../scalars.ts";
@@ -68,7 +69,7 @@ const MESSAGE_SHAPES: ReadonlyMap<string, Shape> = new Map([
         const date = new Date(days * DAY_MS);
         const year = date.getUTCFullYear();
         if (!(year >= 1 && year <= 9999))
-          throw new ValueError(`${formatDate(days)} is outside Protobuf's years 1 to 9999`);
+          throw new ValueError(`${isoDateText(days)} is outside Protobuf's years 1 to 9999`);
         return { year, month: date.getUTCMonth() + 1, day: date.getUTCDate() };
       },
     ),
