@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
-import { Admin, Producer, readReleases } from "@vitrine/kafka-client";
+import { readReleases } from "@vitrine/kafka-client";
 import { CommandLog } from "../src/server/command-log.ts";
 import { startService } from "./service-harness.ts";
 
-test("XC26 statements store what 0.3.0 would until its last server disconnects", { timeout: 60_000 }, async () => {
+test("XC26 statements store what 0.6.0 would until its last server disconnects", { timeout: 60_000 }, async () => {
   const cluster = await startBroker({ "offsets.topic.num.partitions": "1" });
   onTestFinished(() => cluster.stop());
   const { engine } = cluster;
@@ -16,35 +16,22 @@ test("XC26 statements store what 0.3.0 would until its last server disconnects",
     const query = [...log.state.queries.values()].at(-1)?.definition;
     return { warnings: result.warnings.join(), version: query?.plan.version, defaulted: query?.defaulted };
   };
-  const stream = (name: string) =>
-    `CREATE STREAM ${name} (k STRING KEY, paid TIMESTAMP) WITH (KAFKA_TOPIC = 'rows', VALUE_FORMAT = 'JSON')`;
   const windows = (name: string) =>
-    `CREATE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM during WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k`;
-  await new Admin(engine).ensureTopic({ name: "rows", partitions: 1, replicationFactor: 1, configs: {} });
-  const headers = [{ key: "__vitrine.value.types", value: Buffer.from("paid=MicroTimestamp") }];
-  await new Producer(engine).produceAll([{ topic: "rows", key: "a", headers, value: '{"paid":5000}' }]);
-  await client.run(`SET 'processing.guarantee' = 'at_least_once'; ${stream("earlier")}`);
+    `CREATE TABLE ${name} AS SELECT k, COUNT(*) AS n FROM clicks WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k`;
+  await client.run(`SET 'processing.guarantee' = 'at_least_once';
+    CREATE STREAM clicks (k STRING KEY, n INT) WITH (KAFKA_TOPIC = 'clicks', VALUE_FORMAT = 'JSON', PARTITIONS = 1)`);
 
-  const disconnect = await cluster.connectAs("vitrine-sql", "0.3.0");
-  expect((await run(stream("during"))).warnings).toContain("not decoded. That is because a sql process runs 0.3.0");
-  expect(await run(windows("a"))).toEqual({
-    warnings: expect.stringContaining("no window header"),
-    version: 1,
-    defaulted: [],
-  });
-  expect(await client.failure("CREATE STREAM decoded AS SELECT * FROM earlier")).toContain("cannot decode the type");
-  expect(engine.topic("DECODED")).toBeUndefined();
-
-  disconnect();
-  const disconnectPrevious = await cluster.connectAs("vitrine-sql", "0.6.0");
+  const disconnect = await cluster.connectAs("vitrine-sql", "0.6.0");
   expect(await run(windows("b"))).toEqual({
     warnings: expect.stringContaining("REBUILD B;"),
     version: 4,
     defaulted: ["max.timestamp.ahead.ms"],
   });
 
-  disconnectPrevious();
+  disconnect();
   expect(await run(windows("b").replace("CREATE", "CREATE OR REPLACE"))).toMatchObject({ version: 4 });
+  // A server that is too old is rejected, so it holds nothing back.
+  await cluster.connectAs("vitrine-sql", "0.5.0");
   expect(await run(windows("c"))).toMatchObject({ version: 5 });
 });
 
@@ -53,6 +40,6 @@ test("XC26 a client without CLUSTER_ACTION cannot pass for an older server", asy
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   });
   onTestFinished(() => cluster.stop());
-  await cluster.connectAs("vitrine-sql", "0.3.0");
+  await cluster.connectAs("vitrine-sql", "0.6.0");
   expect(await readReleases(cluster.engine)).toMatchObject({ level: 1, mixed: false, processes: [{ role: "broker" }] });
 });

@@ -1,10 +1,9 @@
 import { Producer } from "@vitrine/kafka-client";
 import { UNRESTRICTED } from "@vitrine/security";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startBroker } from "../../connect/test/one-broker.ts";
 import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { ACCOUNTS, linesOf, progressOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
-import { Client, startService, stream } from "./service-harness.ts";
+import { Client, stream } from "./service-harness.ts";
 
 skipWaits();
 
@@ -114,15 +113,6 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     await client.run("REBUILD totals");
     await untilRebuilt(client);
     expect((await client.queries()).map(({ creator }) => creator)).toEqual(["User:ada", "User:bob"]);
-  });
-
-  test("XB12 it is rejected while an older server is connected", async () => {
-    const cluster = await startBroker({ "offsets.topic.num.partitions": "1" });
-    onTestFinished(() => cluster.stop());
-    const { client } = startService(cluster.engine, "gated");
-    await client.run(`${stream("clicks")} CREATE STREAM copy AS SELECT * FROM clicks`);
-    await cluster.connectAs("vitrine-sql", "0.5.0");
-    expect(await client.failure("REBUILD copy")).toContain("cannot be used yet: a sql process runs 0.5.0");
   });
 
   test("XB2 a source that has lost records is rejected", async () => {

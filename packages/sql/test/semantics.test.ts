@@ -3,8 +3,8 @@ import { Admin, Producer } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { entityOf } from "../src/rest/entities.ts";
 import { SqlTestDriver } from "../src/testing/index.ts";
-import { linesOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
-import { type Client, until } from "./service-harness.ts";
+import { linesOf, recordsOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
+import { type Client, startService, until } from "./service-harness.ts";
 
 const EARLIEST = "SET 'auto.offset.reset' = 'earliest';";
 const SLOW = { timeout: 60_000 };
@@ -13,18 +13,37 @@ const on = (topic: string, partitions = 1) =>
 
 const errorsOf = async (client: Client) => (await client.queries()).flatMap(({ error }) => error ?? []);
 
+/** Release 0.5.0 stored the same plan without `isStandard`. */
+function asOf050(name: string, part: unknown): unknown {
+  if (name === "plan") return { ...(part as object), version: 1 };
+  return name === "isStandard" ? undefined : part;
+}
+
 test.each([
   ["0.5.0", ["a 0 0"], ["a 0 0", "b 0 0"]],
   ["0.6.0", ["a 1 null"], ["a 1 null", "b 0 null"]],
-])("XE40 a query that %s can run keeps its meaning until it is rebuilt", SLOW, async (release, first, second) => {
-  const { cluster, client } = await startCluster();
+])("XE40 a query that %s has stored keeps its meaning until it is rebuilt", SLOW, async (release, first, second) => {
+  const { cluster, engine, admin, client: author } = await startCluster();
   const select = "SELECT g, COUNT(*) FILTER (WHERE CAST(t AS BOOLEAN)) AS n, SUM(x) AS total FROM bills GROUP BY g";
-  const disconnect = await cluster.connectAs("vitrine-sql", release);
-  const { warnings } = await client.run(`${EARLIEST} CREATE STREAM bills (g STRING, t STRING, x INT) ${on("bills")}
-    INSERT INTO bills VALUES ('a', 'yes', NULL), (NULL, 'yes', 1); CREATE TABLE totals AS ${select}`);
+  const disconnect = await cluster.connectAs("vitrine-sql", "0.6.0");
+  const { warnings } = await author.run(`${EARLIEST} CREATE STREAM bills (g STRING, t STRING, x INT) ${on("bills")}
+    CREATE TABLE totals AS ${select}`);
   expect(warnings.join()).toContain("run `REBUILD TOTALS;`");
-  await untilLines(client, "SELECT * FROM totals", first);
+  const commands = (await recordsOf(engine, "_vitrine-sql-rebuild-commands")).map(({ value }) => {
+    const text = Buffer.from(value as Uint8Array)
+      .toString()
+      .replaceAll("_vitrine-sql-rebuild-", "_vitrine-sql-stored-");
+    return { value: JSON.parse(text, release === "0.5.0" ? asOf050 : undefined) as object };
+  });
+  await author.run("TERMINATE ALL");
   disconnect();
+
+  const name = "_vitrine-sql-stored-commands";
+  await admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs: { "retention.ms": "-1" } });
+  await cluster.write(name, commands);
+  const { client } = startService(engine, "stored");
+  await client.run("INSERT INTO bills VALUES ('a', 'yes', NULL), (NULL, 'yes', 1)");
+  await untilLines(client, "SELECT * FROM totals", first);
 
   await client.run(`SET 'sql.semantics' = 'standard'; CREATE OR REPLACE TABLE totals AS ${select};
     INSERT INTO bills VALUES ('b', 'on', NULL)`);

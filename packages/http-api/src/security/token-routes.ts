@@ -7,15 +7,12 @@ import {
   CreatedPageToken,
   CreatePageTokenBody,
   grantRow,
-  httpProblem,
   rejectRequest,
-  throwProblem,
 } from "@vitrine/api";
 import type { ApiToken } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import { isAdministrator } from "@vitrine/security";
 import Type from "typebox";
-import { upgradeObstacle } from "@vitrine/kafka-client";
 import { actorOf } from "../access/caller.ts";
 import { readJson } from "../body/read-json.ts";
 import { querySchema } from "../http/query.ts";
@@ -27,7 +24,7 @@ import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
 import { apiTokenScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
-import { newApiToken, URL_TOKEN_PREFIX } from "./tokens.ts";
+import { newApiToken } from "./tokens.ts";
 import { DEFAULT_RATE_PER_SECOND } from "./url-tokens.ts";
 import type { RouteList } from "../routes/route-list.ts";
 
@@ -70,11 +67,6 @@ export function tokenRoutes(routes: RouteList, context: HttpContext): void {
       if ((body.scope ?? body.url) !== undefined) requireScopes(context);
       const scope = apiTokenScope(request.identity, body);
       const rate = body.url && { recordsPerSecond: body.url.records_per_s ?? DEFAULT_RATE_PER_SECOND };
-      const obstacle = body.url && (await upgradeObstacle(request.engine, `token ${URL_TOKEN_PREFIX}`));
-      if (obstacle) {
-        const detail = `URL tokens cannot be created yet: ${obstacle}`;
-        throwProblem(httpProblem({ status: 501, slug: "upgrade-incomplete", title: "Upgrade incomplete", detail }));
-      }
       const createdMs = Date.now();
       const expiresMs = createdMs + days * DAY_MS;
       const { text, stored } = newApiToken({ ...creator, ...rate, name: body.name, createdMs, expiresMs, scope });

@@ -1,8 +1,7 @@
 /** The checks and defaults around a rebuild that contact the cluster, which the check of a script omits. */
-import { KafkaError, upgradeObstacle } from "@vitrine/kafka-client";
+import { KafkaError } from "@vitrine/kafka-client";
 import { SqlError } from "../language/errors.ts";
 import { sourcesOf } from "../planner/sources.ts";
-import { withDecodingVersion } from "../server/decoding-version.ts";
 import { withDefaultGuarantee } from "../server/default-guarantee.ts";
 import type { Draft, StatementContext } from "../server/statement-context.ts";
 import { offsetsOf, rebuiltFrom } from "./offsets.ts";
@@ -12,8 +11,6 @@ import { tombstoneProducer } from "./tombstone-producer.ts";
 export async function completingRebuild(draft: Draft, context: StatementContext): Promise<Draft> {
   const { change } = draft;
   if (change.kind !== "terminate" || change.rebuild === undefined) return draft;
-  const obstacle = await upgradeObstacle(context.host.engine, "sql-field rebuild");
-  if (obstacle !== null) throw new SqlError(`REBUILD cannot be used yet: ${obstacle}`);
   await requireTransactions(context);
   // A query that starts with empty state gets the guarantee of a new one.
   const state = context.state.copy();
@@ -22,8 +19,7 @@ export async function completingRebuild(draft: Draft, context: StatementContext)
   const queries = [];
   for (const rebuilt of change.rebuild.queries) {
     const own = withSettingsOf(rebuilt, [], { ...context, state });
-    let single: Draft = { change: { kind: "query", query: rebuilt.definition } };
-    for (const revise of [withDefaultGuarantee, withDecodingVersion]) single = await revise(single, own);
+    const single = await withDefaultGuarantee({ change: { kind: "query", query: rebuilt.definition } }, own);
     warnings.push(...(single.warnings ?? []));
     queries.push(single.change.kind === "query" ? { ...rebuilt, definition: single.change.query } : rebuilt);
   }

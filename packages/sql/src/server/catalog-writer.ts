@@ -23,13 +23,11 @@ import type { StatementResult } from "./results.ts";
 import type { Draft, Prepared, StatementContext } from "./statement-context.ts";
 import type { Supervisor } from "./supervisor.ts";
 import { keepingTableRows } from "./table-retention.ts";
-import { forEveryServer } from "./mixed-releases.ts";
 import { withJoinKeyAdvice } from "./join-keys.ts";
 
 const REVISIONS = [
   withDefaultGuarantee,
   retainingOldResults,
-  forEveryServer,
   withJoinKeyAdvice,
   keepingTableRows,
   replacingEarlierResults,

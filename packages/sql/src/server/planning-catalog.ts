@@ -53,8 +53,7 @@ async function keyRulesOf(
 async function semanticsFor({ host }: StatementContext, { continued, purpose }: StatementNames): Promise<Semantics> {
   if (purpose === "persistent" && continued !== undefined) return semanticsOf(continued);
   if (purpose === undefined || (await upgradeObstacle(host.engine, "plan 5")) === null) return CURRENT_SEMANTICS;
-  if (continued !== undefined) return semanticsOf(continued);
-  return (await upgradeObstacle(host.engine, "plan 4")) === null ? { isStandard: true } : {};
+  return continued === undefined ? { isStandard: true } : semanticsOf(continued);
 }
 
 /** Authorizes the sources that a statement names. The planner sees no others, so its errors reveal nothing. */

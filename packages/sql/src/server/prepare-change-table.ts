@@ -177,8 +177,6 @@ export async function planChangeTable(
   for (const property of FORMAT_PROPERTIES) properties.choice(property, ["JSON", "AVRO"]);
   if (statement.sourceKind !== "TABLE")
     throw properties.error("ENVELOPE", "ENVELOPE applies only to a table; use CREATE TABLE");
-  const obstacle = await upgradeObstacle(context.host.engine, "sql-field kind changes");
-  if (obstacle !== null) throw properties.error("ENVELOPE", `ENVELOPE is not available yet: ${obstacle}`);
   const topic = properties.topic(null);
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   const info = await lookUpTopic(context, topic);

@@ -17,13 +17,6 @@ export function timeDefaultsFor(replaced: QueryDefinition | undefined): Property
   return replaced === undefined || replaced.defaulted?.includes(AHEAD) === true ? [[AHEAD, "0"]] : [];
 }
 
-/** For release 0.3.0, a limit of 0 has no margin for clocks that differ. */
-export function withoutTimeDefaults(query: QueryDefinition): QueryDefinition {
-  if (query.defaulted?.includes(AHEAD) !== true) return query;
-  const properties = query.properties.filter(([name]) => name !== AHEAD);
-  return { ...query, properties, defaulted: query.defaulted.filter((name) => name !== AHEAD) };
-}
-
 /** Adds the defaults of the properties that are not set in `inEffect`. */
 export function withDefaults(query: QueryDefinition, defaults: PropertyList, inEffect: Properties): QueryDefinition {
   const added = defaults.filter(([name]) => !inEffect.isSet(name));
