@@ -97,7 +97,7 @@ describeWith(prerequisite, "the names and certificates of a bundle of 0.5.0", ({
     expect((await startProgram(process.execPath, [earlier, ...args], { cwd: root }).finished).code).toBe(0);
     for (const host of [A, B, C]) install(host);
     const current = await vitrineEntry();
-    await Promise.all([startHost(current, A), startHost(current, B), startHost(earlier, C)]);
+    await Promise.all([A, B, C].map((host) => startHost(current, host)));
   }, TIMEOUT.timeout);
 
   test("HS18 the printed steps add a name and an address, and no request fails meanwhile", TIMEOUT, async () => {
@@ -106,7 +106,7 @@ describeWith(prerequisite, "the names and certificates of a bundle of 0.5.0", ({
     const [responses, done] = [new Set<string>(), new AbortController()];
     const load = (async () => {
       while (!done.signal.aborted)
-        for (const host of [A, B]) responses.add((await through("old.test", host)).slice(0, 3));
+        for (const host of [A, B, C]) responses.add((await through("old.test", host)).slice(0, 3));
     })();
     const command = advice.replace("BUNDLE", "bundle").replace("NAME", "lb.test").split(" ");
     const printed = await succeed(...command, "--allowed-host", BALANCER);
@@ -117,10 +117,6 @@ describeWith(prerequisite, "the names and certificates of a bundle of 0.5.0", ({
     expect(lacking).toEqual([false, true, true]);
 
     for (const host of [B, C]) install(host, "security");
-    expect(printed).toContain("0.5.0 or earlier also needs its broker.json and gateway.json, and a restart");
-    for (const name of ["broker.json", "gateway.json"]) install(C, name);
-    await stopHost(C);
-    await startHost(earlier, C);
     for (const name of ["lb.test", BALANCER, "old.test"])
       await untilAll(/^200 /, [A, B, C], (host, port) => through(name, host, port));
     done.abort();
@@ -134,7 +130,7 @@ describeWith(prerequisite, "the names and certificates of a bundle of 0.5.0", ({
     expect(linesOfHosts(await succeed(...STATUS))![0]).toContain("still has old.test");
     for (const host of [A, B, C]) install(host, "security");
     await untilAll(/ALTNAME_INVALID/, [A, B, C], (host, port) => through("old.test", host, port));
-    await untilAll(/^421 /, [A, B], (host, port) => through("old.test", host, port, host));
+    await untilAll(/^421 /, [A, B, C], (host, port) => through("old.test", host, port, host));
     expect(read(`${A}/gateway.json`)).toContain("old.test");
   });
 

@@ -68,8 +68,5 @@ async function clearThrottle(api: ClusterApi): Promise<void> {
   const { partitions, throttled_topics: topics } = await ongoing(api);
   if (partitions > 0 || topics.length === 0) return;
   const json = { spread: true, partitions: [] };
-  await retrying(() => api.json("POST", "/reassignments", { json })).catch((error: unknown) => {
-    // 0.3.0 rejects the empty list.
-    if (!hasStatus(error, 400, 422)) throw error;
-  });
+  await retrying(() => api.json("POST", "/reassignments", { json }));
 }

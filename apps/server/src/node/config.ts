@@ -47,7 +47,7 @@ function isOwnName(name: string): boolean {
   return Object.hasOwn(NODE_SETTINGS, name) || PROVIDER_SETTINGS.has(name);
 }
 
-/** Settings of earlier releases, and of common plugins, which existing configurations contain. */
+/** Settings that Kafka or Vitrine no longer has, and those of common plugins, which existing configurations contain. */
 const FOREIGN = new RegExp(
   String.raw`^(?:(?:zookeeper|confluent|config\.providers|kafka\.metrics|metrics\.jmx|password\.encoder)\.|` +
     String.raw`(?:rsm|rlmm)\.config\.|` +

@@ -1,16 +1,11 @@
 /** The names that a bundle's hosts have in common, such as a load balancer's: adding them, and removing them. */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { type AllowedHostChanges, parseAllowedHostChanges, readHostName } from "@vitrine/api";
 import { commandFor } from "../command-name.ts";
 import { readIfExists } from "../data-directory/atomic-file.ts";
-import { type Bundle, directoryOf, hostsOf } from "./bundle-plan.ts";
-import type { Settings } from "./secure-settings.ts";
+import type { Bundle } from "./bundle-plan.ts";
 import { securityFiles } from "./security-files.ts";
 
 type Names = Pick<Bundle, "allowedHosts" | "removedAllowedHosts">;
-
-const SETTING = "vitrine.http.allowed.hosts";
 
 /** Throws for a name that cannot be removed. Repeating a change is harmless, so an interrupted one can be completed. */
 export function changeNames(known: Names, added: readonly string[], toRemove: readonly string[]): Names {
@@ -43,26 +38,10 @@ export function namesOfHost(dir: string, configured: readonly string[]): Names {
   return changeNames(known, changes?.allowed ?? [], []);
 }
 
-/** The hosts' settings files whose names differ from the plan's, with their new content. Other settings stay. */
-export function settingsWithNames(out: string, plan: Bundle, read: (path: string) => Settings): Map<string, Settings> {
-  const changed = new Map<string, Settings>();
-  for (const { name: host } of hostsOf(plan))
-    for (const path of ["broker.json", "gateway.json"].map((name) => join(out, directoryOf(host), name))) {
-      if (!existsSync(path)) continue;
-      const settings = read(path);
-      const { allowed, removed } = changesFor(plan, host);
-      const present = String(settings[SETTING] ?? host).match(/[^\s,]+/g) ?? [];
-      const names = [...new Set([...present, ...allowed])].filter((name) => !removed.includes(name)).join(",");
-      if (names !== settings[SETTING]) changed.set(path, { ...settings, [SETTING]: names });
-    }
-  return changed;
-}
-
 export function namesInstructions({ allowedHosts }: Names, out: string, operatorDir: string): string {
   return [
     `Renewed the certificates in ${out}. Besides its own name, each host now has: ${allowedHosts.join(", ") || "none"}.`,
     "Copy each host's security directory to it; running processes apply it within seconds.",
-    "A host that runs release 0.5.0 or earlier also needs its broker.json and gateway.json, and a restart.",
     `Then run \`${commandFor("status", operatorDir)}\`, which lists the hosts that still lack a name.\n`,
   ].join("\n");
 }

@@ -63,8 +63,7 @@ test("names are added and removed without a change to other settings, and a reje
     { allowed: ["lb.test", "[::2]"], removed: ["old.test"] },
     { allowed: ["lb.test", "[::2]"], removed: ["old.test", "a.test"] },
   ]);
-  const names = { "vitrine.http.allowed.hosts": "b.test,lb.test,[::2]" };
-  expect(JSON.parse(read("b.test/broker.json"))).toEqual({ ...settings, ...names });
+  expect(JSON.parse(read("b.test/broker.json"))).toEqual(settings);
   await writeBundle({ out, allowedHost: ["old.test", "a.test"] });
   expect(namesOf("b.test").removed).toEqual([]);
   rmSync(join(out, "operator/security/cluster-ca.pem"));

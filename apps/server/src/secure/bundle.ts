@@ -19,7 +19,7 @@ import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
-import { changeNames, changesFor, namesInstructions, settingsWithNames } from "./bundle-names.ts";
+import { changeNames, changesFor, namesInstructions } from "./bundle-names.ts";
 import {
   type Bundle,
   directoryOf,
@@ -85,7 +85,6 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       `${change ?? "--allowed-host"} needs the CA that the hosts trust; restore ${files.authority} and its key.`,
     );
   const setsNames = known !== null && !raw.addHost && (raw.allowedHost ?? raw.removeAllowedHost) !== undefined;
-  const renamed = setsNames ? settingsWithNames(raw.out, plan, readSettings) : [];
   const firstHost = join(raw.out, directoryOf(plan.hosts[0]!));
   const inherited = raw.addHost && ["broker.json", "gateway.json"].map((name) => readSettings(join(firstHost, name)));
   const written = hostsOf(plan).slice(-(raw.addHost ?? plan.hosts).length);
@@ -128,7 +127,6 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       if (!existsSync(path)) writePrivate(path, text);
     }
   }
-  for (const [path, changed] of renamed) writePrivate(path, jsonOf(changed));
   if (raw.addHost)
     return [
       ...restored,

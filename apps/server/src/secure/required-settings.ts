@@ -18,7 +18,7 @@ export const REMOVAL_VARIABLE = "VITRINE_REMOVE_SETTINGS";
 /** The settings and options that this start drops. */
 export const removedNames = (env: NodeJS.ProcessEnv): string[] => [...(env[REMOVAL_VARIABLE]?.match(/[^\s,]+/g) ?? [])];
 
-/** Earlier releases stored this name. Brokers now derive it from their listeners. */
+/** The files of earlier releases have this name. Brokers derive it from their listeners. */
 const IMPLIED = "vitrine.http.nodes.only";
 
 /** These describe how the HTTP port is reached, and their defaults are the strictest values. */

@@ -157,7 +157,7 @@ export function planSecureSettings(given: Properties, worker: Properties = new M
   return { ok: true, value: { settings, clientListeners, warnings } };
 }
 
-/** With the default names, which the nodes of an earlier release do not reserve by themselves. */
+/** With the default names, which the nodes of 0.6.0 do not reserve by themselves. */
 function serviceResources(worker: Properties): string[] {
   const ofConnect = CONNECT_RESOURCES.flatMap(([setting, type]) => {
     const name = worker.get(setting)?.trim();

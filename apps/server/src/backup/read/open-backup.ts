@@ -50,7 +50,7 @@ async function backupOf(copies: ReadonlyMap<string, NodeCopy>, warn: CopyOptions
   if (image === undefined) throw new Error("the backup has no metadata; use another one");
   const nodes = new Map<number, NodeCopy>();
   for (const [dir, node] of copies) {
-    // Earlier releases recorded no owner.
+    // The directories in backups of earlier releases have no owner.
     const registered = image.brokers.values().find(({ logDirs }) => logDirs.includes(node.store.directoryId));
     const id = ownerOf(dir)?.nodeId ?? registered?.id;
     if (id !== undefined) nodes.set(id, node);

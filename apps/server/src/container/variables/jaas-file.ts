@@ -23,7 +23,7 @@ export function applyJaasFile(translation: Translation): boolean {
   const text = facts.readFile(path);
   if (text === null) {
     if (!facts.hasCluster && !facts.isSecured) throw new VariableError(`${source} does not exist; mount it there.`);
-    // Earlier releases ignored the option, and PLAIN also accepts the cluster's stored users.
+    // An existing volume must still start, and PLAIN also accepts the cluster's stored users.
     warnings.push(`${source} does not exist, so its users cannot authenticate; mount it there.`);
     return true;
   }

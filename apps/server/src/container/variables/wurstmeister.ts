@@ -67,7 +67,7 @@ export function applyCreateTopics(translation: Translation): void {
     if (!/^(?:(?:compact|delete),?)*$/.test(policy) || !options.every((option) => /^[\w.]+=\S*$/.test(option)))
       errors.push(`${at}: expected NAME:PARTITIONS:REPLICAS[:compact|delete] [--config NAME=VALUE]`);
     if (errors.length > 0) {
-      // The image starts despite an invalid entry, and so did earlier releases.
+      // wurstmeister's image starts despite an invalid entry.
       translation.warnings.push(`${errors[0]}. The topic is not created.`);
       continue;
     }

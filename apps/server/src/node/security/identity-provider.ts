@@ -84,7 +84,7 @@ export class IdentityProvider {
         if (trustedCertificates(store) !== null) return store;
       } catch (error) {
         if (!(error instanceof TlsSettingError)) throw error;
-        // Earlier releases did not read these options, so a node that has them must still start.
+        // A stored configuration may have these options from a release that ignored them, and must still start.
         this.#logger("warn", `the trust store in ${name} is ignored: ${error.message}`);
       }
     }
