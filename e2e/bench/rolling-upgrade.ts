@@ -1,10 +1,10 @@
 /** The longest write pause while three hosts are upgraded from the previous release, and restarted once more. */
+import { PREVIOUS_RELEASE } from "@vitrine/core";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Agent, request } from "undici";
 import { waitFor } from "../fixtures/cluster/cluster.ts";
-import { PREVIOUS_RELEASE } from "../fixtures/cluster/earlier-release.ts";
 import { jsonLines, RollingHosts, SLOWLY, upgradePrerequisites } from "../fixtures/cluster/rolling-hosts.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded, skipped } from "./result.ts";
 
@@ -30,7 +30,7 @@ export const rollingUpgrade: Bench = {
   title: "Rolling upgrade",
   shapes: CLIENTS.map(({ stage }) => stage),
   async run(options) {
-    const found = upgradePrerequisites(PREVIOUS_RELEASE);
+    const found = upgradePrerequisites();
     if (!found.ok) return skipped(found.reason, options);
     const rows: BenchRow[] = [];
     for (const client of CLIENTS.filter(({ stage }) => options.only?.includes(stage) ?? true)) {

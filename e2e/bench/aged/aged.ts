@@ -7,7 +7,8 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, utimesSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
-import { bundledEntry, earlierRelease, PREVIOUS_RELEASE } from "../../fixtures/cluster/earlier-release.ts";
+import { PREVIOUS_RELEASE } from "@vitrine/core";
+import { bundledEntry, earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { anonymousMemoryBytes, childrenOf } from "../../fixtures/system/process-memory.ts";
 import { CpuMeter, type CpuSeconds } from "../cpu-seconds.ts";

@@ -1,5 +1,5 @@
 /** Compares the old directory's figures with their goals. */
-import { PREVIOUS_RELEASE } from "../../fixtures/cluster/earlier-release.ts";
+import { PREVIOUS_RELEASE } from "@vitrine/core";
 import { type BenchRow, rounded } from "../result.ts";
 
 export interface Goal {

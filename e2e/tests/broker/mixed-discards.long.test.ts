@@ -1,5 +1,6 @@
-/** Discarded writes, "compact now" and replica logs beside release 0.5.0, which has none of them. */
-import type { ClusterReply, CompactReply, DiscardEvent, LiveEvent, ProblemList } from "@vitrine/api";
+/** Discarded writes, "compact now" and replica logs beside a node of the previous release. */
+import type { CompactReply, DiscardEvent, LiveEvent, ProblemList } from "@vitrine/api";
+import { PREVIOUS_RELEASE } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { type Served, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
@@ -12,10 +13,8 @@ import { itemsOf, untilLogs } from "../../fixtures/workloads/replica-logs.ts";
 
 type Cluster = Awaited<ReturnType<typeof stoppedCluster>>;
 
-/** The node that is never upgraded. */
+/** A node that is never upgraded. */
 const OLD = 3;
-
-const controllerOf = async (server: Served) => (await server.json<ClusterReply>("/cluster")).controller;
 
 async function untilInSync(server: Served, topic: string): Promise<void> {
   const isInSync = async () => {
@@ -23,12 +22,6 @@ async function untilInSync(server: Served, topic: string): Promise<void> {
     return leader > 0 && isr.length === replicas.length && (await server.fetch("/readyz")).ok;
   };
   await waitFor(isInSync, { what: `a full ISR of ${topic} at ${server.url}` });
-}
-
-async function restart(cluster: Cluster, id: number, entry: string): Promise<void> {
-  await cluster.stop(id);
-  cluster.start(id, entry);
-  await untilInSync(cluster.servedBy(id), "led-by-old");
 }
 
 /**
@@ -87,71 +80,30 @@ async function checkCompaction({ served, dataDir }: Cluster, replicas: readonly 
   for (const value of written) await produce(served, topic, value, `key=${value[0]}`);
   const reply = await served.json<CompactReply>(`/topics/${topic}/compact`, { method: "POST" });
   expect(reply).toMatchObject({
-    complete: false,
+    complete: true,
     records_removed: 1,
-    notes: [expect.stringMatching(`^Broker ${OLD} .*0\\.5\\.0 or earlier`)],
-    partitions: [
-      { replicas: replicas.map((id) => ({ broker: id, status: id === OLD ? "unsupported" : "compacted" })) },
-    ],
+    partitions: [{ replicas: replicas.map((id) => ({ broker: id, status: "compacted" })) }],
   });
-  // The request is a tagged DeleteRecords, for which the old broker must not delete anything.
-  for (const id of replicas)
-    await expect.poll(() => storedValues(dataDir, id, topic)).toEqual(id === OLD ? written : ["b1", "a2"]);
+  for (const id of replicas) await expect.poll(() => storedValues(dataDir, id, topic)).toEqual(["b1", "a2"]);
 
   const logs = await untilLogs(served, topic, (it) => it.replicas.every(({ log_end }) => log_end === written.length));
-  // Only the Kafka protocol tells about an old broker: a leader's records, and a follower's log end.
-  const oldRow = replicas[0] === OLD ? "replica 0 a,1 b,2 a" : "leader unknown";
   expect(logs.replicas.map((row) => `${row.broker} ${row.source} ${itemsOf(row)?.join() ?? "unknown"}`)).toEqual(
-    replicas.map((id) => `${id} ${id === OLD ? oldRow : "replica 1 b,2 a"}`),
+    replicas.map((id) => `${id} replica 1 b,2 a`),
   );
 }
 
-describeWith(earlierRelease("0.5.0"), "release 0.5.0", ({ entry: earlier }) => {
-  test("DW5 M143 discards wait for a new controller, and an old node keeps working", { timeout: 600_000 }, async () => {
+describeWith(earlierRelease(PREVIOUS_RELEASE), "the previous release", ({ entry: earlier }) => {
+  test("DW5 M143 its controller records a new node's discards, and both compact", { timeout: 600_000 }, async () => {
     const current = await vitrineEntry();
     const cluster = await stoppedCluster(earlier);
-    const { start, stop, served, servedBy, dataDir } = cluster;
-    for (const id of [1, 2, OLD]) start(id, id === 1 ? current : earlier);
+    for (const id of [1, 2, OLD]) cluster.start(id, id === 1 ? current : earlier);
     await cluster.untilPreferred();
 
-    // Only old nodes are left to elect a controller when node 1 is killed. The waiting report outlasts a restart.
-    const waiting = await loseWrites(cluster, "clicks", [1, 2, OLD], 20);
-    await restart(cluster, 1, current);
-    expect([2, OLD]).toContain(await controllerOf(served));
-    expect(await reportsOf(served, "clicks")).toEqual({ events: [], titles: [] });
-
-    // Only upgraded nodes are left to elect one. The old node then finds the new record when it catches up.
-    await restart(cluster, 2, current);
-    await stop(OLD);
-    for (const id of [1, 2]) await untilReported(servedBy(id), waiting);
-    await restart(cluster, OLD, earlier);
-
-    // This time the old node takes over the partition, and is running when the record is written.
-    const controller = await controllerOf(served);
-    expect([1, 2]).toContain(controller);
-    const other = controller === 1 ? 2 : 1;
-    const prompt = await loseWrites(cluster, "views", [other, OLD], 30);
-    await untilReported(servedBy(controller), { ...prompt, leader: OLD });
-    const { offset } = (await servedBy(controller).json<ClusterReply>("/cluster")).metadata;
-    const appliedByOld = async () => (await servedBy(OLD).json<ClusterReply>("/cluster")).metadata.offset;
-    await expect.poll(appliedByOld).toBeGreaterThanOrEqual(offset);
-
-    // It replays both records from its own log. Without the other node, every change needs its vote and its replica.
-    await stop(OLD, "SIGKILL");
-    await restart(cluster, OLD, earlier);
-    await stop(other);
-    await createTopic(servedBy(OLD), "later", { assignments: { 0: [controller, OLD] } });
-    await produce(servedBy(OLD), "later", "copied");
-    await expect.poll(() => storedValues(dataDir, OLD, "later")).toEqual(["copied"]);
-    await restart(cluster, other, current);
+    // Only old nodes are left to elect a controller when node 1 is killed.
+    const event = await loseWrites(cluster, "clicks", [1, 2, OLD], 20);
+    for (const id of [1, OLD]) await untilReported(cluster.servedBy(id), event);
 
     await checkCompaction(cluster, [1, 2, OLD]);
     await checkCompaction(cluster, [OLD, 1, 2]);
-
-    for (const event of [waiting, prompt]) {
-      await untilReported(servedBy(controller), event);
-      const values = await valuesOf(served, event.topic);
-      for (const id of [event.broker, OLD]) expect(storedValues(dataDir, id, event.topic)).toEqual(values);
-    }
   });
 });

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { GATES, LEVEL_MAX, levelOf, VERSION } from "@vitrine/core";
+import { gateObstacle, GATES, PREVIOUS_RELEASE, VERSION } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { RELEASED_FORMATS, sharedFormats } from "../../tools/shared-formats.ts";
 
@@ -57,11 +57,15 @@ const UNGATED = new Map<string, string>([
 test("M83 whatever processes exchange is as in the previous release, or has a gate or a reason", async () => {
   const released = new Set(readFileSync(RELEASED_FORMATS, "utf8").trim().split(/\r?\n/));
   const changed = new Set(await sharedFormats()).symmetricDifference(released);
-  const gated = GATES.keys().filter((name) => !released.has(name));
   const fix = "add the change to GATES and check it where it is first used, or explain it in UNGATED";
-  expect([...changed].sort(), fix).toEqual([...gated, ...UNGATED.keys()].sort());
+  expect([...changed].sort(), fix).toEqual([...GATES.keys(), ...UNGATED.keys()].sort());
 });
 
-test("M83 a process's release implies its level", () => {
-  expect(["0.3.0 or earlier", "0.3.12", "0.4.0-dev", "", VERSION].map(levelOf)).toEqual([0, 0, 1, 0, LEVEL_MAX]);
+// A registered broker of 0.3.0 that never returns holds the level at 0 after a full stop.
+test("M83 a gate for a role depends on the running processes, and not on the level", () => {
+  for (const [name, gate] of GATES) {
+    if (!("role" in gate)) continue;
+    const beside = (release: string | null) => gateObstacle(name, 0, [{ role: gate.role, name: "1", release }]);
+    expect([VERSION, PREVIOUS_RELEASE, null].map((release) => beside(release) === null)).toEqual([true, false, false]);
+  }
 });

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterReleases, ReadReply } from "@vitrine/api";
-import { VERSION } from "@vitrine/core";
+import { PREVIOUS_RELEASE, VERSION } from "@vitrine/core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
@@ -17,7 +17,6 @@ import { succeed } from "../../fixtures/storage/stored-release.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
 vi.setConfig({ testTimeout: 900_000 });
-const RELEASE = "0.5.0";
 const CLICKS =
   "CREATE STREAM clicks (page STRING KEY, id INT) WITH (KAFKA_TOPIC='clicks', FORMAT='JSON', PARTITIONS=1);";
 const countAs = (table: string) => `CREATE TABLE ${table} AS SELECT page, COUNT(*) n FROM clicks GROUP BY page;`;
@@ -66,7 +65,7 @@ async function continueRound(cluster: RunningCluster, round: number, file: strin
   await untilRows(cluster, countOf("totals", round + 1));
 }
 
-describeWith(earlierRelease(RELEASE), `a rollback to ${RELEASE}`, ({ entry: earlier }) => {
+describeWith(earlierRelease(PREVIOUS_RELEASE), `a rollback to ${PREVIOUS_RELEASE}`, ({ entry: earlier }) => {
   test("with a full stop keeps records, offsets, jobs, schemas, connectors and queries", async () => {
     const { dir, run } = dataDirectory(3);
     const [current, file] = [await vitrineEntry(), join(dir, "lines.txt")];
@@ -154,7 +153,7 @@ describeWith(earlierRelease(RELEASE), `a rollback to ${RELEASE}`, ({ entry: earl
       const { processes } = await cluster.json<ClusterReleases>("GET", "/cluster/releases");
       return processes.filter(({ role }) => role === "broker").map(({ release }) => release);
     };
-    for (const [entry, release] of [[await vitrineEntry(), VERSION] as const, [earlier, RELEASE] as const]) {
+    for (const [entry, release] of [[await vitrineEntry(), VERSION] as const, [earlier, PREVIOUS_RELEASE] as const]) {
       for (const [index, host] of cluster.hosts.entries()) {
         await cluster.command(host, "down");
         await write(cluster.hosts[(index + 1) % cluster.hosts.length]!);

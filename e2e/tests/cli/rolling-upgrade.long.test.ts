@@ -1,28 +1,13 @@
-/** Three hosts of an earlier release are upgraded one at a time, under every kind of load. */
+/** Three hosts of the previous release are upgraded one at a time, under every kind of load. */
 import { join } from "node:path";
 import type { ClusterReleases, ReadReply } from "@vitrine/api";
-import { UNREPORTED_RELEASE, VERSION } from "@vitrine/core";
+import { PREVIOUS_RELEASE, VERSION } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
-import type { Release } from "../../fixtures/cluster/earlier-release.ts";
 import { jsonLines, RollingHosts, SLOWLY, upgradePrerequisites } from "../../fixtures/cluster/rolling-hosts.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import type { Sale } from "../../fixtures/workloads/sales-pipeline.ts";
 
-/** A release from which the cluster is upgraded. */
-interface Origin {
-  readonly release: Release;
-  /** What an upgraded gateway calls it. */
-  readonly reported: string;
-  readonly hasConditionalWrites: boolean;
-}
-
-const ORIGINS: readonly Origin[] = [
-  { release: "0.6.0", reported: "0.6.0", hasConditionalWrites: true },
-  { release: "0.5.0", reported: "0.5.0", hasConditionalWrites: true },
-  { release: "0.4.0", reported: "0.4.0", hasConditionalWrites: false },
-  { release: "0.3.0", reported: UNREPORTED_RELEASE, hasConditionalWrites: false },
-];
 const BROKERS = [1, 2, 3];
 const SLOW_POLL = { interval: SLOWLY.everyMs, timeout: SLOWLY.timeoutMs };
 const SHOPS = [0, 1, 2];
@@ -79,26 +64,20 @@ function writeConditionally(cluster: RollingHosts, key: string): Promise<number[
   });
 }
 
-async function checkReleases(cluster: RollingHosts, origin: Origin, upgraded: number): Promise<void> {
-  const releases = BROKERS.map((id) => (id <= upgraded ? VERSION : origin.reported));
+async function checkReleases(cluster: RollingHosts, upgraded: number): Promise<void> {
+  const releases = BROKERS.map((id) => (id <= upgraded ? VERSION : PREVIOUS_RELEASE));
   await expect.poll(() => brokerReleases(cluster), SLOW_POLL).toEqual([upgraded < BROKERS.length, ...releases]);
-  for (const id of BROKERS) {
-    // A controller of 0.3.0 returns the preferred leaders only every five minutes.
-    await cluster.json("POST", `/elections?topic=led-by-${id}`, {});
-    await cluster.untilLeadersReturn(`led-by-${id}`);
-  }
+  for (const id of BROKERS) await cluster.untilLeadersReturn(`led-by-${id}`);
   const key = `after-${upgraded}`;
-  const checksConditions = (id: number) => id <= upgraded || origin.hasConditionalWrites;
-  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (checksConditions(id) ? 201 : 501)));
-  expect(await writeConditionally(cluster, key)).toEqual(BROKERS.map((id) => (checksConditions(id) ? 412 : 501)));
+  expect(await writeConditionally(cluster, key)).toEqual([201, 201, 201]);
+  expect(await writeConditionally(cluster, key)).toEqual([412, 412, 412]);
   for (const id of BROKERS) {
     const { records } = await cluster.json<ReadReply>("GET", `/topics/led-by-${id}/records`);
-    const accepted = origin.hasConditionalWrites ? upgraded : Math.max(0, upgraded - id + 1);
-    expect(records, `the writes that broker ${id} accepted`).toHaveLength(accepted);
+    expect(records, `the writes that broker ${id} accepted`).toHaveLength(upgraded);
   }
 }
 
-async function upgradeUnderLoad(earlier: string, origin: Origin, python: string): Promise<void> {
+async function upgradeUnderLoad(earlier: string, python: string): Promise<void> {
   await using cluster = new RollingHosts();
   await cluster.open(earlier);
   const pipeline = await startPipeline(cluster);
@@ -129,7 +108,7 @@ async function upgradeUnderLoad(earlier: string, origin: Origin, python: string)
     await untilProgress(`without ${host}`);
     await cluster.start(host);
     expect(await cluster.json("GET", "/cluster")).toMatchObject({ brokers_active: 3, under_replicated: 0 });
-    await checkReleases(cluster, origin, index + 1);
+    await checkReleases(cluster, index + 1);
   }
   await cluster.untilLeadersReturn("sales");
   await untilProgress("after the upgrade");
@@ -169,13 +148,8 @@ async function upgradeUnderLoad(earlier: string, origin: Origin, python: string)
   });
 }
 
-for (const origin of ORIGINS)
-  describeWith(
-    upgradePrerequisites(origin.release),
-    `a rolling upgrade from ${origin.release}`,
-    ({ earlier, python }) => {
-      test("every client continues, and keeps its delivery guarantee", { timeout: 900_000 }, () =>
-        upgradeUnderLoad(earlier, origin, python),
-      );
-    },
+describeWith(upgradePrerequisites(), `a rolling upgrade from ${PREVIOUS_RELEASE}`, ({ earlier, python }) => {
+  test("every client continues, and keeps its delivery guarantee", { timeout: 900_000 }, () =>
+    upgradeUnderLoad(earlier, python),
   );
+});

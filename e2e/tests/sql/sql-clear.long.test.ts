@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { randomBelow, seededRandom } from "@vitrine/core";
+import { PREVIOUS_RELEASE, randomBelow, seededRandom } from "@vitrine/core";
 import { expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
-import { earlierRelease, PREVIOUS_RELEASE } from "../../fixtures/cluster/earlier-release.ts";
+import { earlierRelease } from "../../fixtures/cluster/earlier-release.ts";
 import { jsonLines, post, runSql } from "../../fixtures/http/sql-client.ts";
 import { startSqlServer } from "../../fixtures/http/sql-server.ts";
 import { followTable, sortedRows as sorted } from "../../fixtures/http/table-subscription.ts";

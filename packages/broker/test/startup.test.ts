@@ -1,16 +1,20 @@
 /** A starting node never responds from incomplete metadata. */
-import { type NodeId, seededRandom } from "@vitrine/core";
+import { ANONYMOUS, type NodeId, RELEASE_CHECK_CLIENT_ID, seededRandom, VERSION } from "@vitrine/core";
 import { CLIENT_ADVERTISED } from "@vitrine/protocol";
 import {
   ApiKey,
+  jsonTag,
   type ListGroupsResponse,
   type ListTransactionsResponse,
   type MetadataResponse,
   newAlterClientQuotasRequest,
+  newDescribeClusterRequest,
   newDescribeQuorumRequest,
   newListGroupsRequest,
   newListTransactionsRequest,
   newMetadataRequest,
+  RELEASES_TAG,
+  tagJson,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { APIS } from "../../protocol/messages/index.ts";
@@ -56,6 +60,19 @@ test.each([
     ({ brokers, topics }) => `${brokers.some(({ nodeId }) => nodeId === 1)} ${topics.map(({ name }) => name).join()}`,
   );
   expect(new Set(summaries)).toEqual(new Set(["true orders"]));
+});
+
+test("B102 RG1 a node without a quorum reports its release, so that the next one does not wait to start", () => {
+  const cluster = new SmallCluster();
+  for (const id of ALL) cluster.kill(id);
+  cluster.restart(1);
+  const body = newDescribeClusterRequest({ unknownTags: [jsonTag(RELEASES_TAG, true)] });
+  const request = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, clientId: RELEASE_CHECK_CLIENT_ID, body };
+  const from = { listener: "peer", connectionId: "2", remote: "node-2", principal: ANONYMOUS } as const;
+  const responses: unknown[] = [];
+  cluster.broker(1).submit(request, from, (response) => void responses.push(response));
+  cluster.until(() => responses.length > 0, "the response");
+  expect(tagJson(responses[0] as object, RELEASES_TAG)).toMatchObject({ release: VERSION });
 });
 
 test("B102 a broker restarted without a quorum closes every client request, and serves once the quorum is back", () => {

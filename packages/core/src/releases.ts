@@ -3,13 +3,20 @@ import { VERSION } from "./version.ts";
 
 /** The feature whose level says which of Vitrine's own additions every broker understands (M83). */
 export const VITRINE_VERSION = "vitrine.version";
+export const LEVEL_MAX = 1;
 
-/** How a node or gateway that reports no release is shown. */
-export const UNREPORTED_RELEASE = "0.3.0 or earlier";
+/** The oldest release that can run beside this one. The data of every release still opens after a full stop. */
+export const PREVIOUS_RELEASE = "0.6.0";
 
-/** The first release that supports each level, from level 1. */
-const LEVEL_RELEASES = ["0.4.0"];
-export const LEVEL_MAX = LEVEL_RELEASES.length;
+/** The name of a release that is too old to report itself, for the message that rejects it. */
+export const BEFORE_RELEASE_REPORTS = "0.3.0 or earlier";
+
+/** With this client id, a node reports its release even before it has caught up. Its level may then be too low. */
+export const RELEASE_CHECK_CLIENT_ID = "vitrine-release-check";
+
+export const TOO_OLD_FIX =
+  `Upgrade every process to ${PREVIOUS_RELEASE} first, one release at a time, or stop them all and start them ` +
+  `together with ${VERSION}.`;
 
 export const PROCESS_ROLES = ["broker", "controller", "gateway", "schema-registry", "connect", "sql"] as const;
 
@@ -26,56 +33,53 @@ export interface ReleaseReport {
   readonly release: string;
   readonly level: number;
   readonly voters: readonly number[];
-  /** The registered brokers that support no level, even if they are down. */
-  readonly unreported: readonly number[];
+  /** 0.6.0 fails on a report without this field. */
+  readonly unreported: readonly [];
   readonly connected: readonly ProcessRelease[];
+  /** The processes that are too old to connect. 0.6.0 rejects none, and omits it. */
+  readonly rejected?: readonly ProcessRelease[];
   /** When the cluster was restored from a backup, if it was. */
   readonly restoredMs?: number;
 }
 
-export interface Gate {
-  readonly level: number;
-  /** These processes do not register, so the finalized level says nothing about them. */
-  readonly role?: ProcessRelease["role"];
-  /** The last release without it, if that has the level too. Only processes with `role` are checked. */
-  readonly after?: string;
-}
+/**
+ * What has to wait for the end of an upgrade: for a level of `vitrine.version`, or until no process with a role runs
+ * the previous release. Gateways and services do not register, so the level says nothing about them.
+ */
+export type Gate = { readonly level: number } | { readonly role: ProcessRelease["role"] };
 
-/** What an older process would reject, ignore or misread. */
-export const GATES: ReadonlyMap<string, Gate> = new Map([
-  ["topic vitrine.retention.arrival.enable", { level: 1 }],
-  // An older broker ignores the tag, so it is always sent. A restore checks whether it has an effect.
-  ["tag OWN_WRITER_TAG 126", { level: 1, role: "broker", after: "0.6.0" }],
-  ["token vitrine_url_", { level: 1, role: "gateway" }],
-  ["plan 3", { level: 1, role: "sql" }],
-  ["sql-field kind changes", { level: 1, role: "sql", after: "0.5.0" }],
-  ["plan 4", { level: 1, role: "sql", after: "0.5.0" }],
-  ["plan 5", { level: 1, role: "sql", after: "0.6.0" }],
-  ["sql-field rebuild", { level: 1, role: "sql", after: "0.5.0" }],
-  ["connector vitrine.defaults=0.7", { level: 0, role: "connect", after: "0.6.0" }],
-  ["connector FileStreamSource format=typed-csv", { level: 1, role: "connect" }],
-  ["connector FileStreamSource csv.types", { level: 1, role: "connect", after: "0.6.0" }],
-  ["connector JdbcSink insert.mode=replica", { level: 1, role: "connect" }],
-  ["connector PostgresConnector snapshot.mode=replica", { level: 1, role: "connect" }],
+/** What a process of the previous release would reject, ignore or misread. */
+export const GATES: ReadonlyMap<string, Gate> = new Map<string, Gate>([
+  // A broker of 0.6.0 ignores the tag, so it is always sent. A restore checks whether it has an effect.
+  ["tag OWN_WRITER_TAG 126", { role: "broker" }],
+  ["plan 5", { role: "sql" }],
+  ["connector vitrine.defaults=0.7", { role: "connect" }],
+  ["connector FileStreamSource csv.types", { role: "connect" }],
 ]);
 
 const rank = (text: string) => text.split(".", 3).reduce((sum, part) => sum * 1e4 + Number.parseInt(part, 10), 0);
 
-export function levelOf(release: string): number {
-  return LEVEL_RELEASES.filter((first) => rank(first) <= rank(release)).length;
+export function isTooOld(release: string | null): boolean {
+  return release !== null && /^\d+\.\d+\.\d/.test(release) && rank(release) < rank(PREVIOUS_RELEASE);
+}
+
+/** Such as "node 2 runs 0.5.0, but 0.7.0 can run only beside 0.6.0 or newer". */
+export function tooOldText(processes: readonly (Omit<ProcessRelease, "role"> & { readonly role: string })[]): string {
+  const each = processes.map(({ role, name, release }) => `${role} ${name} runs ${release}`);
+  return `${each.join(", ")}, but ${VERSION} can run only beside ${PREVIOUS_RELEASE} or newer`;
 }
 
 /** Why something in `GATES` cannot be used yet, and the fix. Null if it can, or has no gate. */
 export function gateObstacle(name: string, level: number, processes: readonly ProcessRelease[] = []): string | null {
   const gate = GATES.get(name);
   if (gate === undefined) return null;
-  const fix = `finish the upgrade to ${gate.after === undefined ? LEVEL_RELEASES[gate.level - 1] : VERSION}, which GET /cluster/releases shows`;
-  if (level < gate.level) return `the cluster has ${VITRINE_VERSION} ${level} instead of ${gate.level}; ${fix}`;
-  const isOlder = (release: string) =>
-    levelOf(release) < gate.level ||
-    (gate.after !== undefined && release !== VERSION && rank(release) <= rank(gate.after));
-  const older = processes.find(({ role, release }) => role === gate.role && isOlder(release ?? ""));
-  return older === undefined ? null : `a ${older.role} process runs ${older.release}; ${fix}`;
+  const fix = `finish the upgrade to ${VERSION}, which GET /cluster/releases shows`;
+  if ("level" in gate)
+    return level < gate.level ? `the cluster has ${VITRINE_VERSION} ${level} instead of ${gate.level}; ${fix}` : null;
+  // A node that does not respond may come back with the previous release.
+  const mayLackIt = (release: string | null) => release === null || rank(release) <= rank(PREVIOUS_RELEASE);
+  const older = processes.find(({ role, release }) => role === gate.role && mayLackIt(release));
+  return older === undefined ? null : `a ${older.role} process runs ${older.release ?? "an unknown release"}; ${fix}`;
 }
 
 /** One line per release, such as "0.4.0: broker 1, sql 10.0.0.1". */

@@ -159,19 +159,15 @@ test.each([
   expect(cluster.image.features.get(SHARE_VERSION)).toBe(1);
 });
 
-test("M83 a new topic setting waits for the last broker, and only an unsafe downgrade lowers the level", () => {
+test("M83 the level waits for the last broker, and only an unsafe downgrade lowers it", () => {
   const cluster = upgraded(2, VITRINE_VERSION);
-  cluster.createWith("t", [[1, 2]]);
-  const alter = (operation: number) =>
-    cluster.alterConfig(2, "t", "vitrine.retention.arrival.enable", operation, "true");
   restart(cluster, 1);
   cluster.kill(2);
-  expect(alter(0).errorMessage).toContain("the cluster has vitrine.version 0 instead of 1");
+  expect(cluster.image.features.get(VITRINE_VERSION) ?? 0).toBe(0);
   cluster.register(2);
-  expect(alter(0).errorCode).toBe(0);
+  expect(cluster.image.features.get(VITRINE_VERSION)).toBe(1);
   expect(update(cluster, VITRINE_VERSION, 0, SAFE_DOWNGRADE).message).toContain("use an unsafe downgrade");
   expect(update(cluster, VITRINE_VERSION, 0, UNSAFE_DOWNGRADE).error).toBe("NONE");
   restart(cluster, 1);
   expect(cluster.image.features.get(VITRINE_VERSION)).toBe(0);
-  expect(alter(1).errorCode).toBe(0);
 });

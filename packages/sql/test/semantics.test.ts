@@ -30,9 +30,7 @@ test.each([
     CREATE TABLE totals AS ${select}`);
   expect(warnings.join()).toContain("run `REBUILD TOTALS;`");
   const commands = (await recordsOf(engine, "_vitrine-sql-rebuild-commands")).map(({ value }) => {
-    const text = Buffer.from(value as Uint8Array)
-      .toString()
-      .replaceAll("_vitrine-sql-rebuild-", "_vitrine-sql-stored-");
+    const text = Buffer.from(value!).toString().replaceAll("_vitrine-sql-rebuild-", "_vitrine-sql-stored-");
     return { value: JSON.parse(text, release === "0.5.0" ? asOf050 : undefined) as object };
   });
   await author.run("TERMINATE ALL");

@@ -7,8 +7,8 @@ import type { UnexpectedExits, Uuid } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { processHeapBytes } from "@vitrine/http-server/process-limits";
-import { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { listen, type Listener } from "@vitrine/broker/listener";
+import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
+import { listen, type Listener, type LoginGuard } from "@vitrine/broker/listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { ownCpuWait } from "../cpu-meter.ts";
@@ -22,6 +22,7 @@ import type { NodeConfig } from "./config.ts";
 import { DescriptorBudget } from "./descriptor-budget.ts";
 import { checkDirectory, recordMembership } from "./directory-checks.ts";
 import { ignoreInGit } from "./git-ignore.ts";
+import { GuardedNetwork, nodeUser } from "./guarded-network.ts";
 import { HeldRequests } from "./held-requests.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
@@ -92,10 +93,15 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const adminFile = config.properties.get("vitrine.admin.file");
   const admin = adminFile ? await loadFirstAdmin(adminFile) : null;
   if (admin?.ok === false) return admin;
-  const secured = openSecurity({ config, secret, logger: logger.write, image: () => broker.image });
+  const peerGuard: LoginGuard = {
+    onLogin: (user) => network.onLogin(user),
+    rejectionOf: (user) => network.rejectionOf(user),
+  };
+  const secured = openSecurity({ config, secret, logger: logger.write, image: () => broker.image, peerGuard });
   if (!secured.ok) return secured;
   const { nodeSecurity, kafkaListeners } = secured;
-  const conflict = await checkPeerReleases(config, nodeSecurity.peerTls());
+  const peerAccess = { auth: { user: nodeUser(config.nodeId), secret }, tls: nodeSecurity.peerTls };
+  const conflict = await checkPeerReleases(config, peerAccess);
   if (conflict !== null) {
     nodeSecurity.close();
     return { ok: false, message: conflict };
@@ -109,12 +115,20 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     return opened;
   }
   const { store } = opened;
-  const network = new TcpPeerNetwork({
+  let peerListener: Listener | null = null;
+  const network: GuardedNetwork = new GuardedNetwork({
+    ...peerAccess,
     clientId: `node-${config.nodeId}`,
-    auth: { user: `node-${config.nodeId}`, secret },
-    tls: nodeSecurity.peerTls,
     allocate: (sizeBytes) => store.allocate(sizeBytes),
     logger: logger.write,
+    onRejected(releases) {
+      broker.traffic.processes.rejectedNodes = Array.from(releases, ([id, release]) => ({
+        role: broker.image.brokers.has(id) ? "broker" : "controller",
+        name: String(id),
+        release,
+      }));
+      peerListener?.endRevoked("its release is too old");
+    },
   });
   const random = realRandom();
   let ownEngine: SharedEngine | null = null;
@@ -186,6 +200,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     await Promise.all([batchChecks.close(), store.close(-1)]);
     return listeners;
   }
+  peerListener = listeners.listeners.peer;
   if (!startsEarly) broker.start();
   const onReady = () => {
     recordMembership(config, options.establishedFile, logger.write);

@@ -3,7 +3,14 @@
  * to the controller. v1: only the broker endpoint type is supported (KIP-919). v2: fenced brokers on request.
  * With `FITNESS_TAG`, it is a probe from another node.
  */
-import { errorCode, type ErrorName, type ReleaseReport, VERSION, VITRINE_VERSION } from "@vitrine/core";
+import {
+  errorCode,
+  type ErrorName,
+  type ProcessRelease,
+  type ReleaseReport,
+  VERSION,
+  VITRINE_VERSION,
+} from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
 import {
   ApiKey,
@@ -62,19 +69,23 @@ export const describeCluster: Handler = (parts, request, from, reply) => {
 };
 
 function releaseReport(parts: BrokerParts, from: RequestContext): ReleaseReport {
-  const { features, brokers } = parts.image();
+  const { features } = parts.image();
   const allows = ({ principal }: RequestContext, operation: "DESCRIBE" | "CLUSTER_ACTION") =>
     parts.access.of(principal, ApiKey.DescribeCluster)?.allows(operation, "CLUSTER") !== false;
   // Otherwise any user could hold features back by naming its software after an old service.
-  const connected = parts.traffic.processes.list((via) => allows(via, "CLUSTER_ACTION"));
+  const isTrusted = (via: RequestContext) => allows(via, "CLUSTER_ACTION");
+  const visible = (all: ProcessRelease[]) =>
+    allows(from, "DESCRIBE") ? all : all.map((one) => ({ ...one, name: "" }));
+  const { processes } = parts.traffic;
   const { restoredMs } = parts.runtime.clockGuard;
   return {
     ...(restoredMs > 0 && { restoredMs }),
     release: VERSION,
     level: features.get(VITRINE_VERSION) ?? 0,
     voters: parts.runtime.config.voters.map(({ nodeId }) => nodeId),
-    unreported: [...brokers.values()].flatMap((broker) => (broker.features.has(VITRINE_VERSION) ? [] : broker.id)),
-    connected: allows(from, "DESCRIBE") ? connected : connected.map((one) => ({ ...one, name: "" })),
+    unreported: [],
+    connected: visible(processes.list(isTrusted)),
+    rejected: visible(processes.listRejected(isTrusted, parts.runtime.clock.nowMs())),
   };
 }
 

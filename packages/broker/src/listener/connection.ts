@@ -192,10 +192,10 @@ export class Connection implements Receiver {
     this.#reject(`was evicted: ${reason}`, "info");
   }
 
-  /** Closes the connection if its user was disabled or deleted, or the password has changed. */
-  endIfRevoked(): void {
+  /** Closes the connection if its login is no longer valid. */
+  endIfRevoked(reason: string): void {
     if (!this.#ending && (this.#dispatcher.sasl?.isRevoked || this.#caller.isCurrent?.() === false))
-      this.#reject("lost its login: its password was changed, or its user was disabled or deleted", "info");
+      this.#reject(`lost its login: ${reason}`, "info");
   }
 
   get client(): ClientRecord {

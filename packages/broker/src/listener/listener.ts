@@ -81,6 +81,8 @@ export interface Listener {
    * their streams have a gap, and the other side reconnects.
    */
   isolate(on: boolean): void;
+  /** Closes the connections whose login is no longer valid. A client listener does so by itself. */
+  endRevoked(reason: string): void;
   /** Starts or changes an injected outage; null ends it (FO1). */
   setOutage(mode: OutageMode | null): void;
   /** Stops accepting, sends pending responses and closes all connections. Resolves when they are closed. */
@@ -196,8 +198,8 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
           admitted: accept,
           rejected: (socket, reason) => recordRejected(remoteOf(socket), reason),
         });
-  const endRevoked = () => {
-    for (const connection of connections) connection.endIfRevoked();
+  const endRevoked = (reason = "its password was changed, or its user was disabled or deleted") => {
+    for (const connection of connections) connection.endIfRevoked(reason);
   };
   const hasUsers =
     listener === "client" && endpoints.some(({ security }) => security.sasl !== null || security.tls !== null);
@@ -272,6 +274,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     },
     clients: () => [...[...connections].map((connection) => connection.describe()), ...rejected.list()],
     outputBytes,
+    endRevoked,
     isolate(on) {
       isolated = on;
       for (const connection of connections) {

@@ -149,28 +149,40 @@ test("a listing that follows a request for named topics does not resolve a subsc
   });
 });
 
-test("services are listed by their software while they are connected", () => {
+test("RG4 services are listed while they are connected, and those that are too old for a minute", () => {
   const processes = new ConnectedProcesses();
   const closers: (() => void)[] = [];
-  const connect = (name: string, version: string, host: string, apiKey: number = ApiKey.Metadata) =>
-    processes.record({ apiKey, apiVersion: 0, clientId: null, body: {} }, {
+  const logged: string[] = [];
+  const runtime = { clock: { nowMs: () => 0 }, logger: (_level: string, line: string) => logged.push(line) } as never;
+  const connect = (name: string, version: string, host: string, apiKey: number = ApiKey.Metadata) => {
+    const via: RequestContext = {
       listener: "client",
       connectionId: host,
       remote: `${host}:5000`,
       principal: { type: "User", name: host },
       software: () => ({ name, version }),
       onClosed: (listener) => closers.push(listener),
-    } satisfies RequestContext);
-  connect("vitrine-connect", "0.4.0", "one");
-  connect("vitrine-sql", "0.5.0", "two");
-  connect("vitrine-schema-registry", "0.3.0", "untrusted");
-  connect("librdkafka", "2.0.0", "client");
-  connect("vitrine-sql", "0.1.0", "unauthenticated", ApiKey.ApiVersions);
-  const listed = () => processes.list(({ principal }) => principal.name !== "untrusted");
-  const sql = { role: "sql", name: "two", release: "0.5.0" };
-  expect(listed()).toEqual([{ role: "connect", name: "one", release: "0.4.0" }, sql]);
+    };
+    return processes.admit({ apiKey, apiVersion: 0, clientId: null, body: {} }, via, runtime);
+  };
+  expect([
+    connect("vitrine-connect", "0.6.0", "one"),
+    connect("vitrine-sql", "0.7.0", "two"),
+    connect("vitrine-schema-registry", "0.6.0", "untrusted"),
+    connect("librdkafka", "0.1.0", "client"),
+    connect("vitrine-http", "0.1.0", "attached"),
+    connect("vitrine-sql", "0.1.0", "unauthenticated", ApiKey.ApiVersions),
+  ]).not.toContain(false);
+  expect(["old", "old", "untrusted"].map((host) => connect("vitrine-sql", "0.5.0", `${host}-2`))).not.toContain(true);
+  expect(logged).toHaveLength(2);
+
+  const isTrusted = ({ principal }: RequestContext) => !principal.name.startsWith("untrusted");
+  const sql = { role: "sql", name: "two", release: "0.7.0" };
+  expect(processes.list(isTrusted)).toEqual([{ role: "connect", name: "one", release: "0.6.0" }, sql]);
   closers[0]!();
-  expect(listed()).toEqual([sql]);
+  expect(processes.list(isTrusted)).toEqual([sql]);
+  expect(processes.listRejected(isTrusted, 59_999)).toEqual([{ role: "sql", name: "old-2", release: "0.5.0" }]);
+  expect(processes.listRejected(isTrusted, 60_000)).toEqual([]);
 });
 
 test("PB78 a timestamp counts as seconds only if retention would delete its record for that", () => {

@@ -18,10 +18,9 @@ export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestC
     return containedReply(parts, sent, via, given)("close");
   const [request, from] = unwrapForwarded(sent, via);
   parts.traffic.request(request.apiKey);
-  parts.traffic.processes.record(sent, via);
   const reply = containedReply(parts, request, from, given);
   const handler = HANDLERS.get(request.apiKey);
-  if (!handler) {
+  if (!handler || !parts.traffic.processes.admit(sent, via, parts.runtime)) {
     reply("close");
     return;
   }

@@ -3,7 +3,7 @@
  * the node would report that brokers and topics do not exist, and clients would then fail their records and drop their
  * bootstrap addresses.
  */
-import { isNode } from "@vitrine/core";
+import { isNode, RELEASE_CHECK_CLIENT_ID } from "@vitrine/core";
 import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import { fetcherId } from "@vitrine/replication";
 import type { BrokerPart } from "../runtime/broker-part.ts";
@@ -109,9 +109,9 @@ export class StartupGate implements BrokerPart {
   }
 }
 
-function formsCluster({ apiKey, body }: ApiRequest, { listener }: RequestContext): boolean {
+function formsCluster({ apiKey, clientId, body }: ApiRequest, { listener }: RequestContext): boolean {
   if (listener === "client") return false;
-  if (apiKey === ApiKey.DescribeCluster) return probeIn(body) !== null;
+  if (apiKey === ApiKey.DescribeCluster) return probeIn(body) !== null || clientId === RELEASE_CHECK_CLIENT_ID;
   if (apiKey !== ApiKey.Fetch) return CLUSTER_FORMING.has(apiKey);
   // Followers treat every error as retriable.
   return isMetadataFetch(body as FetchRequest) || fetcherId(body as FetchRequest) >= 0;

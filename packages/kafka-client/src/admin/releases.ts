@@ -6,7 +6,6 @@ import {
   type NodeId,
   type ProcessRelease,
   type ReleaseReport,
-  UNREPORTED_RELEASE,
   VERSION,
 } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
@@ -49,28 +48,40 @@ export async function readRestoreTimeMs(engine: Engine): Promise<number | null> 
 
 /** Null for Apache Kafka. Rejects if no broker responds. */
 export async function readReleases(engine: Engine): Promise<Releases | null> {
+  const reported = await readReports(engine);
+  if (reported === null) return null;
+  const { level, members, rejected } = reported;
+  // A rejected node is also among the members, as one that does not respond.
+  const others = members.filter(({ name, release }) => release !== null || !rejected.some((one) => one.name === name));
+  const processes = distinctProcesses([...others, ...rejected]);
+  return { level, mixed: processes.some(({ release }) => release !== null && release !== VERSION), processes };
+}
+
+async function readReports(
+  engine: Engine,
+): Promise<{ level: number; members: ProcessRelease[]; rejected: ProcessRelease[] } | null> {
   const first = await reportOfAnyBroker(engine);
   if (first === null && engine.isAttached && !(await isVitrine(engine))) return null;
   const query = async (node: NodeId) => {
     const options = { to: { node }, timeoutMs: NODE_TIMEOUT_MS };
     const result = engine.broker(node)?.fenced ? null : await engine.call(ApiKey.DescribeCluster, request(), options);
-    return { node, hasResponded: result?.ok, report: result?.ok ? reportIn(result.body) : null };
+    return { node, report: result?.ok ? reportIn(result.body) : null };
   };
   const nodes = await Promise.all(engine.brokers().map(({ id }) => query(id)));
   // A client cannot reach dedicated controllers.
   const voters = engine.isAttached ? [] : (nodes.find(({ report }) => report)?.report?.voters ?? []);
   nodes.push(...(await Promise.all(voters.filter((id) => engine.broker(id) === undefined).map(query))));
   const reports = [first, ...nodes.map(({ report }) => report)].filter((report) => report !== null);
-  const processes = distinctProcesses([
-    ...nodes.map(({ node, hasResponded, report }): ProcessRelease => ({
+  const members = [
+    ...nodes.map(({ node, report }): ProcessRelease => ({
       role: engine.broker(node) ? "broker" : "controller",
       name: String(node),
-      release: report?.release ?? (hasResponded || reports[0]?.unreported.includes(node) ? UNREPORTED_RELEASE : null),
+      release: report?.release ?? null,
     })),
     ...reports.flatMap(({ connected }) => connected),
-  ]);
-  const mixed = processes.some(({ release }) => release !== null && release !== VERSION);
-  return { level: Math.max(0, ...reports.map(({ level }) => level)), mixed, processes };
+  ];
+  const rejected = reports.flatMap((report) => report.rejected ?? []);
+  return { level: Math.max(0, ...reports.map(({ level }) => level)), members, rejected };
 }
 
 export async function isVitrine(engine: Engine): Promise<boolean> {
@@ -81,6 +92,6 @@ export async function isVitrine(engine: Engine): Promise<boolean> {
 
 /** `gateObstacle` for the cluster's current state. Apache Kafka does not report its clients, so it has no gates. */
 export async function upgradeObstacle(engine: Engine, gate: string): Promise<string | null> {
-  const releases = GATES.has(gate) ? await readReleases(engine) : null;
-  return releases && gateObstacle(gate, releases.level, releases.processes);
+  const reported = GATES.has(gate) ? await readReports(engine) : null;
+  return reported && gateObstacle(gate, reported.level, reported.members);
 }

@@ -210,7 +210,7 @@ function alterOne(
   return rejection;
 }
 
-/** A broker of an earlier release would ignore the setting (M83). */
+/** A broker of the previous release would ignore the setting (M83). */
 function checkGate({ features }: MetadataImage, type: ResourceType, name: string): Rejection | null {
   const obstacle = gateObstacle(`${type} ${name}`, features.get(VITRINE_VERSION) ?? 0);
   return obstacle === null ? null : reject("INVALID_CONFIG", `${name} cannot be set yet: ${obstacle}.`);

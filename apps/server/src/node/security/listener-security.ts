@@ -10,7 +10,7 @@ import {
   type UserStates,
 } from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/broker/listener";
-import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/broker/listener";
+import type { ListenerSecurity, ListenerTls, LoginGuard, SaslAuthenticator } from "@vitrine/broker/listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
 import type { NodeConfig } from "../config.ts";
 import { jaasOptions } from "./jaas-options.ts";
@@ -25,6 +25,7 @@ export interface SecurityParts {
   readonly credentialsOf: (user: string) => readonly StoredPassword[];
   readonly stateOf: UserStates;
   readonly logger: Logger;
+  readonly peerGuard: LoginGuard;
 }
 
 export interface SecuredListeners {
@@ -38,7 +39,12 @@ export function secureListeners(parts: SecurityParts): SecuredListeners {
   const { properties, listen } = config;
   const tls = nodeSecurity.tlsOf(PEER_LISTENER);
   const usesNodePrincipal = tls !== undefined || hasAuthorizer(properties);
-  const peer = clusterSecurity({ secret, tls, ...(usesNodePrincipal && { principal: NODE_PRINCIPAL }) });
+  const peer = clusterSecurity({
+    secret,
+    tls,
+    guard: parts.peerGuard,
+    ...(usesNodePrincipal && { principal: NODE_PRINCIPAL }),
+  });
   const clients = listen.clients.map((endpoint) => {
     if (endpoint.name !== INTERNAL_LISTENER) return { ...endpoint, security: secureClients(endpoint, parts) };
     return { ...endpoint, security: isSecured(properties) ? peer : clientSecurity() };

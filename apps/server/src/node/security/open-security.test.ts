@@ -35,6 +35,7 @@ function open(settings: Record<string, string>, env: Record<string, string> = {}
     secret: "s",
     logger: (_level, line) => lines.push(line),
     image: () => emptyImage("c"),
+    peerGuard: { onLogin: () => {}, rejectionOf: () => null },
   });
   if (!opened.ok) throw new Error(opened.message);
   onTestFinished(opened.nodeSecurity.close);

@@ -1,6 +1,7 @@
 /** Connects a node's security settings to its metadata: users' credentials and dynamic settings. */
 import { SCRAM_MECHANISMS } from "@vitrine/security/authentication";
 import type { Broker } from "@vitrine/broker";
+import type { LoginGuard } from "@vitrine/broker/listener";
 import { HTTP_LISTENER, type Logger } from "@vitrine/core";
 import { configOf, type MetadataImage, scramKey, userStateOf } from "@vitrine/metadata";
 import type { NodeConfig } from "../config.ts";
@@ -19,6 +20,7 @@ export function openSecurity(parts: {
   readonly logger: Logger;
   /** Not called before a client connects. */
   readonly image: () => MetadataImage;
+  readonly peerGuard: LoginGuard;
 }): OpenedSecurity {
   const { config, logger, image } = parts;
   const stateOf = (user: string) => userStateOf(image(), user);

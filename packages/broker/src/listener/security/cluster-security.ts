@@ -15,11 +15,20 @@ export interface ClusterSecurityOptions {
   readonly tls?: TlsSource | undefined;
   /** The principal of an authenticated connection. Default: ANONYMOUS. */
   readonly principal?: Principal;
+  readonly guard?: LoginGuard;
+}
+
+/** Rejects some of the users that know the secret. */
+export interface LoginGuard {
+  onLogin(user: string): void;
+  /** Also asked again for open connections, by the listener's `endRevoked`. */
+  rejectionOf(user: string): string | null;
 }
 
 const FAILURE_DELAY_MS = 100;
 
-export function clusterSecurity({ secret, tls, principal = ANONYMOUS }: ClusterSecurityOptions): ListenerSecurity {
+export function clusterSecurity(options: ClusterSecurityOptions): ListenerSecurity {
+  const { secret, tls, principal = ANONYMOUS, guard } = options;
   const expected = digest(secret);
   return {
     tls: tls ? { source: tls, clientAuth: "required" } : null,
@@ -27,10 +36,16 @@ export function clusterSecurity({ secret, tls, principal = ANONYMOUS }: ClusterS
       mechanisms: new Map([["PLAIN", { start: () => PLAIN_SERVER, sessionMaxMs: 0 }]]),
       failureDelayMs: FAILURE_DELAY_MS,
       requirement: "the cluster secret",
-      verify: async (claim) =>
-        claim.type === "password" && timingSafeEqual(digest(claim.password), expected)
-          ? { type: "accepted", user: claim.user }
-          : { type: "invalid", message: "wrong cluster secret" },
+      async verify(claim) {
+        if (claim.type !== "password" || !timingSafeEqual(digest(claim.password), expected))
+          return { type: "invalid", message: "wrong cluster secret" };
+        const { user } = claim;
+        if (guard === undefined) return { type: "accepted", user };
+        guard.onLogin(user);
+        const message = guard.rejectionOf(user);
+        if (message !== null) return { type: "invalid", message };
+        return { type: "accepted", user, isCurrent: () => guard.rejectionOf(user) === null };
+      },
       principalOf: () => principal,
     },
     identify(_host, subject) {

@@ -226,6 +226,15 @@ test("PB70 a cluster is a warning only while it has been mixed for half an hour"
   expect(after(32, false)).toEqual([]);
 });
 
+test("PB70 a process that is too old is a warning at once", () => {
+  const tracker = new ProblemTracker();
+  const processes = [{ role: "broker", name: "3", release: "0.5.0" } as const];
+  tracker.update(releaseFindings({ level: 1, mixed: true, processes }), 0);
+  expect(tracker.list(undefined).problems).toMatchObject([
+    { evidence: [expect.stringMatching(/^Broker 3 runs 0.5.0/)] },
+  ]);
+});
+
 test.each([
   ["is slow", [[9], [9], [8], [9], [7]], [0, 0, 0, 0, 0]],
   ["stops and resumes", [[9], [9], [9], [8], [7]], [0, 0, 1, 1, 0]],

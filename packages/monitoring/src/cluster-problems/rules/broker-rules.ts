@@ -1,6 +1,16 @@
 /** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41, PB70, PB72, HF31). */
 import { durationText, type ProblemResource } from "@vitrine/api";
-import { describeDiskFault, describeHostFault, diskSpaceText, isFit, releaseLines, upperFirst } from "@vitrine/core";
+import {
+  describeDiskFault,
+  describeHostFault,
+  diskSpaceText,
+  isFit,
+  isTooOld,
+  releaseLines,
+  TOO_OLD_FIX,
+  tooOldText,
+  upperFirst,
+} from "@vitrine/core";
 import type { Outage } from "@vitrine/kafka-client/engine";
 import type { Releases } from "@vitrine/kafka-client";
 import { advice, command } from "./advice.ts";
@@ -82,14 +92,18 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
 
 export function* releaseFindings(releases: Releases | null): Generator<Finding> {
   if (releases?.mixed !== true) return;
+  const common = { kind: "mixed-releases", resource: CLUSTER, severity: "warning", audience: clusterViewers } as const;
+  const tooOld = releases.processes.filter(({ release }) => isTooOld(release));
+  if (tooOld.length > 0) {
+    const title = "The cluster rejects processes whose release is too old";
+    yield { ...common, title, evidence: [upperFirst(tooOldText(tooOld))], nextStep: TOO_OLD_FIX };
+    return;
+  }
   yield {
-    kind: "mixed-releases",
-    resource: CLUSTER,
-    severity: "warning",
+    ...common,
     title: "The cluster runs several releases",
     evidence: [...releaseLines(releases.processes), "New features may be off, and client errors may go unreported"],
     nextStep: "Upgrade the remaining processes, and remove the brokers that will not return.",
-    audience: clusterViewers,
     pendingMs: MIXED_MS,
   };
 }
