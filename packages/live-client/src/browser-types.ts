@@ -27,7 +27,7 @@ export interface ConsumerRecord<Value = unknown> {
   readonly decodedKey?: unknown;
   /** Why the value or key could not be decoded, and is delivered as stored. */
   readonly schemaError?: string;
-  /** Pass it as `ifMatch` to write only while this is the latest record of its key. Servers before 0.5.0 send none. */
+  /** Pass it as `ifMatch` to write only while this is the latest record of its key. */
   readonly version?: string;
 }
 

@@ -6,8 +6,6 @@ export interface ClientActivity {
   readonly changes: Readonly<Record<ScopeChange, number>>;
   /** When the last frame arrived. Wall clock, because `performance.now()` may stop while the computer sleeps. */
   readonly contactMs: number;
-  /** The connected server reports moved log starts. */
-  readonly hasProgress?: boolean;
 }
 
 /** `lostKeys`: a token without a subject, so maybe another visitor's. `narrowed`: the same user may read less. */
@@ -34,7 +32,7 @@ export interface Observer {
   readonly isProbe?: boolean;
   /** The ids of the keys that the token reads, whenever the server confirms a topic. */
   keys?(topic: string, keyIds: readonly string[] | undefined): void;
-  readonly logStart: (partition: number, offset: number) => void;
+  logStart?(partition: number, offset: number): void;
   /** The records below the reported log starts can be dropped now. */
   expired?(): void;
   missing?(topic: string): void;

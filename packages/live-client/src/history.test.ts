@@ -56,12 +56,6 @@ test("a page is requested newest first and uncached, and returned oldest first",
   expect(warn).not.toHaveBeenCalled();
 });
 
-test("from release 0.3.0, the cursor follows each partition's newest record", async () => {
-  const page = client.history("t");
-  await request().respond({ records: [record(25), record(20)], next: "0:7@1,10:20@2", up_to_date: true });
-  expect(await page).toMatchObject({ cursor: "0:7@1,10:26@2", earlier: null });
-});
-
 test("nothing precedes the oldest page, and the option from is rejected", async () => {
   const options = { before: null, from: -5 };
   expect(await client.history("t", { before: null })).toMatchObject({ ...EMPTY, earlier: null });

@@ -41,16 +41,10 @@ export async function readHistory<Value>(
   });
   if (!page) return empty;
   const { records, next, up_to_date, end, key_ids: keyIds } = page;
-  // Release 0.3.0 sends no `end`. No match follows a partition's newest one, so the offset after that serves as well.
-  const afterNewest = (position: string, partition: string) => {
-    const newest = records.find((record) => record.partition === +partition);
-    return newest ? `${partition}:${newest.offset + 1}` : position;
-  };
-  const cursor = end ?? next.replace(/(\d+):\d+/g, afterNewest);
   return {
     records: records.reverse(),
     earlier: up_to_date ? null : next,
-    cursor,
+    cursor: end!,
     scope,
     ...(keyIds && { keyIds }),
   };

@@ -20,8 +20,6 @@ import { TokenSource } from "./token-source.ts";
 
 scriptNetwork();
 
-const HEARTBEAT = { features: ["heartbeat"] };
-
 function create(options: Partial<LiveSocketOptions> = {}, isWatching = false) {
   const traffic = { welcomed() {}, records() {}, frame: vi.fn(), isWatching: () => isWatching };
   const connection = new LiveConnection({ gateways: [URL_A, URL_B], ...options }, traffic);
@@ -138,36 +136,23 @@ test("goodbye sets the delay and adds gateways, of which the newest 16 are retai
 });
 
 test.each([
-  [10_000, HEARTBEAT, true],
-  [13_000, HEARTBEAT, false],
-  [60_000, {}, false],
-])("silence of %d ms ends a connection once a second check confirms it (PC5)", async (ms, welcome, isWatching) => {
+  [10_000, true],
+  [13_000, false],
+])("silence of %d ms ends a connection once a second check confirms it (PC5)", async (ms, isWatching) => {
   const { state } = await start({}, isWatching);
-  await socket().welcome(welcome);
+  await socket().welcome();
   expect(await around((Math.ceil(ms / 900) + 1) * 900, state)).toEqual(["live", "waiting"]);
 });
 
 test("a probe has three seconds from the first event (PC5)", async () => {
   const { raise } = stubPage();
   const { state } = await start();
-  await socket().welcome(HEARTBEAT);
+  await socket().welcome();
   await tick(600);
   raise("offline");
   await tick(2_000);
   raise("online");
   expect(await around(1_000 + 2 * 900, state)).toEqual(["live", "waiting"]);
-});
-
-test("the owner's limit on silence applies only to a welcomed connection", async () => {
-  const { connection, state } = await start();
-  const check = () => {
-    connection.checkSilence(100);
-    return state();
-  };
-  await socket().welcome();
-  expect(await around(101, check)).toEqual(["live", "waiting"]);
-  connection.retryNow();
-  expect(check()).toBe("connecting");
 });
 
 test.each([

@@ -32,8 +32,6 @@ const LOST = 1006;
 const SILENT_WATCHED_MS = 10_000;
 /** Two heartbeats. With the two checks that confirm it, a dead connection is found within 15 s (PC5). */
 const SILENT_MS = 13_000;
-/** For a server of an earlier release, which only sends pings. */
-const SILENT_WITHOUT_HEARTBEAT_MS = 60_000;
 /** After a change of the network. A WebSocket requests a heartbeat, and SSE has to wait for the next one. */
 const PROBE_MS = { websocket: 3_000, sse: 7_000 };
 /** A late connection that is silent for this long may have emptied its backlog. A heartbeat then finds out. */
@@ -113,7 +111,7 @@ export class LiveConnection {
     return this.#attempt?.welcome !== undefined;
   }
 
-  /** Whether a server is connected, and its `welcome` listed the feature. */
+  /** Whether a server is connected and has the feature. SSE has none, and 0.6.0 lacks `echo` and `replaces`. */
   offers(feature: string): boolean {
     return this.#attempt?.welcome?.features?.includes(feature) === true;
   }
@@ -182,11 +180,6 @@ export class LiveConnection {
     this.#connect();
   }
 
-  /** Reconnects if a welcomed connection has been silent for this long. */
-  checkSilence(limitMs: number): void {
-    if (this.isWelcomed && this.ageMs()! > limitMs) this.#lost(LOST, "the gateway stopped responding");
-  }
-
   setPaused(paused: boolean): void {
     this.#set({ paused });
   }
@@ -205,7 +198,7 @@ export class LiveConnection {
   readonly #onPageEvent = ({ type }: Event): void => {
     const { state, transport } = this.#status;
     if (type === "visibilitychange" && page.document?.hidden) return;
-    if (this.offers("heartbeat")) {
+    if (this.isWelcomed) {
       this.#attempt!.probeEndMs = Math.min(this.#attempt!.probeEndMs, performance.now() + PROBE_MS[transport!]);
       this.send({ t: "heartbeat" });
     } else if (state === "waiting" ? type !== "offline" : state === "connecting" && type === "online") {
@@ -270,8 +263,7 @@ export class LiveConnection {
       if (openMs > welcomeMs) this.#lost(LOST, "the gateway did not respond", true);
       return;
     }
-    const idleMs = this.offers("heartbeat") ? SILENT_MS : SILENT_WITHOUT_HEARTBEAT_MS;
-    const isSilent = this.ageMs()! > (this.#traffic.isWatching() ? SILENT_WATCHED_MS : idleMs);
+    const isSilent = this.ageMs()! > (this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_MS);
     attempt.silentChecks = isSilent || performance.now() > attempt.probeEndMs ? attempt.silentChecks + 1 : 0;
     // After the page was blocked or suspended, this timer can run before the messages that have arrived meanwhile.
     if (attempt.silentChecks > 1) return this.#lost(LOST, "the gateway stopped responding");
@@ -344,7 +336,7 @@ export class LiveConnection {
     this.#backoff.reset();
     attempt.welcomed(frame, this.#rateShare);
     tokens?.expiresIn(attempt.token, frame.expires_in_ms);
-    if (this.offers("heartbeat")) this.send({ t: "heartbeat" });
+    this.send({ t: "heartbeat" });
     this.#traffic.welcomed(frame, previous);
     const authorized = this.#status.isUnauthorized && { isUnauthorized: false };
     this.#set({ state: "live", attempt: 0, reason: null, broker: frame.broker, ...authorized });

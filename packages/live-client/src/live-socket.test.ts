@@ -122,18 +122,16 @@ test("the clock reaches every listener, even after one that throws", async () =>
 
 test("silence ends a connection early only while it has a view", async () => {
   const { live } = await start();
-  await tick(20_000);
+  await tick(11_000);
   expect(sockets).toHaveLength(1);
   live.watch("topics", watcher());
-  await tick(3_000);
+  await tick(2_000);
   expect(sockets).toHaveLength(2);
 });
 
 const ann = (...keys: string[]) => ({ caller: "ann", ...(keys.length > 0 && { key_ids: keys }) });
 
 test.each([
-  [{}, ann(), "reconnect"],
-  [ann(), {}, "reconnect"],
   [ann(), ann(), "reconnect"],
   [ann(), { caller: "bob" }, "user"],
   [ann("a", "b"), ann("a"), "lostKeys"],

@@ -197,8 +197,6 @@ export class LiveSocket extends LiveConnection {
 }
 
 function scopeChangeOf(before: WelcomeFrame, now: WelcomeFrame): ScopeChange {
-  // A server of an earlier release does not name the caller.
-  if (before.caller === undefined || now.caller === undefined) return "reconnect";
   if (before.caller !== now.caller) return "user";
   if (before.key_ids && hasGainedKeys(now.key_ids, before.key_ids)) return "lostKeys";
   // An empty list is that of a token whose grants have no key limits.

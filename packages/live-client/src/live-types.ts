@@ -71,9 +71,9 @@ export interface RecordsRequest {
   readonly preview?: number;
   /** Also decodes schemas of other subjects than the topic's. */
   readonly valueFormat?: "schema";
-  /** Records have versions. It has no effect on a server before 0.5.0. */
+  /** Records have versions. */
   readonly isForPage?: true;
-  /** `current` also covers transactions and lag, and `expired` is called. It needs a server after 0.5.0. */
+  /** `current` also covers transactions and lag, and `expired` is called. */
   readonly wantsProgress?: boolean;
   /** With `valueFormat`: also decodes numbers and windowed keys. */
   readonly serdes?: SerdeParameters;

@@ -55,8 +55,8 @@ export function noResponse(method: string, what: string): Problem {
   });
 }
 
-export function noConditionalWrites(): Problem {
-  const detail = "a condition or schema requires Vitrine 0.5.0, and a WebSocket or POST /frames; upgrade the server";
+export function framesBlocked(): Problem {
+  const detail = "a condition or schema requires a WebSocket or POST /frames; allow one of them in the proxy";
   return httpProblem({ status: 501, slug: "not-supported", title: "Not supported", detail });
 }
 

@@ -16,7 +16,7 @@ export function writeOf(records: ProducerRecord | readonly ProducerRecord[]): Pr
       'a conditional produce() requires one record, with a version as ifMatch or with ifNoneMatch: "*", but got ' +
         (all.length > 1 ? `${all.length} records` : `ifMatch: ${ifMatch}, ifNoneMatch: ${ifNoneMatch}`),
     );
-  // Servers of every release know this form, and the queue treats it differently: absence can hold again later.
+  // The queue treats this form differently: absence can hold again later.
   const hasValue = ifMatch && ifMatch.replaceAll('"', "") !== ABSENT_VERSION;
   return { body: envelopesJson("produce", record), ...(hasValue ? { if_match: ifMatch } : { if_none_match: "*" }) };
 }
@@ -35,7 +35,7 @@ export function envelopesJson(method: string, records: unknown): string {
   return text;
 }
 
-/** Throws if only some partitions were written, which a server of release 0.6.0 or earlier reports with status 207. */
+/** Throws if only some partitions were written, which a 0.6.0 server reports with status 207. */
 export function producedRanges({
   offsets,
   errors,

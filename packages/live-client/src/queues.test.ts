@@ -142,12 +142,12 @@ test.each([
   [{ delay: -5 }, ""],
   [{ delay: 1.2 }, "?delay_ms=2"],
   [{ delayMs: 604_800_000 }, "?delay_ms=604800000"],
-])("adding with %j to an earlier release posts to the topic", async (options, query) => {
+])("adding with %j behind a proxy that blocks frames posts to the topic", async (options, query) => {
   outcomeOf(openQueue("q", { url: URL_A, token: "secret" }).add({ value: 1 }, options));
   await tick();
   await request().respond({ topic: "t" });
   await tick();
-  await request().reject(problem(404, "unknown-path"));
+  await request().respond("", 404);
   expect([request().line, request().json]).toEqual([`POST /v1/topics/t/records${query}`, [{ value: 1 }]]);
   for (const { init } of requests) expect(init.headers).toMatchObject({ authorization: "Bearer secret" });
 });

@@ -167,7 +167,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
 
   const client: RecordsClient & { [ACTIVITY](): ClientActivity } = {
     url,
-    [ACTIVITY]: () => ({ changes, contactMs: socket.contactMs, hasProgress: socket.offers("progress") }),
+    [ACTIVITY]: () => ({ changes, contactMs: socket.contactMs }),
     subscribe(topics, onRecords, options = {}): Subscription {
       const names = listOf(topics);
       let subscription: WaitingSubscription | undefined;

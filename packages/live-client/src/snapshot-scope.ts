@@ -6,7 +6,7 @@ export type SnapshotKind = "history" | "latest";
 
 export function scopeOf(kind: SnapshotKind, topic: string, { filter, partitions, valueFormat }: LatestOptions): string {
   const sorted = partitions && [...partitions].sort((a, b) => a - b);
-  // Left out by default, so that a snapshot that an earlier release stored still applies.
+  // Left out by default, so that a snapshot that a page stored with an earlier release still applies.
   const format = valueFormat === "schema" ? [valueFormat] : [];
   return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix ?? filter?.key_prefix, sorted, ...format]);
 }

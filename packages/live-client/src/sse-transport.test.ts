@@ -103,7 +103,7 @@ test.each([{ caller: "bob" }, { key_ids: [] }])(
   async (other) => {
     const { change, frames, events } = open("t1");
     await request().emit({ ...WELCOME, features: ["produce"], limits: {} });
-    expect(frames).toEqual([{ ...WELCOME, features: ["heartbeat"] }]);
+    expect(frames).toEqual([{ ...WELCOME, features: [] }]);
     await change({ t: "auth", token: "t2" });
     await request().emit(WELCOME, { ...WELCOME, ...other }, { t: "clock" });
     expect(request().init.headers).toMatchObject({ authorization: "Bearer t2" });

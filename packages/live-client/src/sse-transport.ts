@@ -34,12 +34,6 @@ const NO_GROUPS = httpProblem({
     "POST /groups/{group}/members and poll",
 });
 
-/**
- * The URLs at which one request had `progress`, and a later one did not. Behind a load balancer during an upgrade, any
- * request may reach a server that rejects that field.
- */
-const MIXED_URLS = new Set<string>();
-
 interface Subscribed {
   readonly isView: boolean;
   creditBytes: number;
@@ -56,7 +50,6 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   let timer: ReturnType<typeof setTimeout> | undefined;
   /** Of the first `welcome`. */
   let identity: string | undefined;
-  let hasProgress = false;
   let isClosed = false;
   /** The last chunk completed no message, so ending the request could prevent all progress on a slow network. */
   let isInMessage = true;
@@ -75,7 +68,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const pollTimer = setInterval(() => {
     const nowMs = performance.now();
     // A stream cannot request an echo, so only a new request shows whether its messages are really late (FR9).
-    mayHaveJumped ||= hasProgress && nowMs - polledMs > JUMP_MS;
+    mayHaveJumped ||= nowMs - polledMs > JUMP_MS;
     polledMs = nowMs;
     if (mayHaveJumped && !isInMessage && pauseEndMs === Infinity) repeatSoon();
     if (nowMs - requestedMs >= CONFIRM_MS)
@@ -113,15 +106,8 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const onWelcome = (frame: WelcomeFrame) => {
     const earlier = identity;
     identity = JSON.stringify([frame.caller, frame.key_ids, frame.subject_key_ids]);
-    const usable = MIXED_URLS.has(baseUrl) ? ["versions"] : ["versions", "progress"];
-    const features = ["heartbeat", ...usable.filter((name) => frame.features?.includes(name))];
-    if (earlier === undefined) {
-      hasProgress = features.includes("progress");
-      emit({ ...frame, features, limits: undefined });
-    } else if (hasProgress && !features.includes("progress")) {
-      MIXED_URLS.add(baseUrl);
-      fail(1006, "the request reached a server of an earlier release");
-    } else if (earlier === identity) emit({ t: "authed", expires_in_ms: frame.expires_in_ms });
+    if (earlier === undefined) emit({ ...frame, features: [], limits: undefined });
+    else if (earlier === identity) emit({ t: "authed", expires_in_ms: frame.expires_in_ms });
     else fail(CLOSE_IDENTITY_CHANGE, "the token has another user or scope");
   };
 

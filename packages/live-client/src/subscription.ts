@@ -19,7 +19,6 @@ import { TopicFreshness } from "./topic-freshness.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
-const PAGE_FIELDS = { versions: true } as const;
 const NO_CREDIT = { records: 0, bytes: 0 };
 
 /** A subscription's handle on its connection. */
@@ -220,9 +219,8 @@ export abstract class Subscription<
       filter,
     } = this.request;
     const options = { isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter };
-    const forPage = this.request.isForPage && this.channel.offers?.("versions") && PAGE_FIELDS;
-    const progress = this.request.wantsProgress && this.channel.offers?.("progress") && { progress: true };
-    const fields = { ...definedFields(options), ...forPage, ...progress };
+    const { isForPage: versions, wantsProgress } = this.request;
+    const fields = definedFields({ ...options, versions, progress: wantsProgress || undefined });
     return { t: "sub" as const, id, topics: [...topics], credit, ...fields };
   }
 

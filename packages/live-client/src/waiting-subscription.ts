@@ -196,7 +196,7 @@ export class WaitingSubscription {
           return this.#inTurn(() => caughtUp?.(topic));
         },
         current: (topic, _isCurrent, reason) => this.#setStaleReason([topic], reason),
-        logStart: (partition, offset) => observer && this.#notify(() => observer.logStart(partition, offset)),
+        logStart: (partition, offset) => observer && this.#notify(() => observer.logStart?.(partition, offset)),
         expired: () => observer && this.#notify(() => observer.expired?.()),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),

@@ -2,11 +2,10 @@
 import { expect, test } from "vitest";
 import { connect, latestStore, type OnRecords } from "../src/browser.ts";
 import { LiveSocket } from "../src/live-socket.ts";
-import { reconnect, recordsFrame, request, scriptNetwork, socket, tick, URL_A, URL_B } from "./scripted-network.ts";
+import { reconnect, recordsFrame, request, scriptNetwork, socket, tick, URL_A } from "./scripted-network.ts";
 
 scriptNetwork();
 
-const FEATURES = { features: ["heartbeat", "versions", "progress"] };
 const subbed = (id = 1) => ({ t: "subbed", id, start: "0:0" });
 const caughtUp = (id = 1, topic = "a") => ({ t: "caught_up", id, topic, next: "0:0" });
 const progress = (behind: string | null, topic = "a") => ({ t: "progress", id: 1, topic, behind });
@@ -15,7 +14,7 @@ const clock = (clock_ms: number) => ({ t: "heartbeat", clock_ms });
 async function start({ topics = ["a"], onRecords = (() => {}) as OnRecords<unknown>, hasCaughtUp = true } = {}) {
   const [client, calls] = [connect(URL_A), [] as unknown[]];
   const subscription = client.subscribe(topics, onRecords, { onStaleReason: (reason) => calls.push(reason) });
-  await socket().welcome(FEATURES);
+  await socket().welcome();
   await socket().emit(clock(0), subbed(), ...(hasCaughtUp ? topics.map((topic) => caughtUp(1, topic)) : []));
   calls.length = 0;
   let clockMs = 0;
@@ -29,14 +28,13 @@ async function start({ topics = ["a"], onRecords = (() => {}) as OnRecords<unkno
 }
 
 test.each([
-  [FEATURES, { onCurrent() {} }, true],
-  [FEATURES, {}, undefined],
-  [{ features: ["heartbeat", "versions"] }, { onCurrent() {} }, undefined],
-])("with the welcome %j and the options %o, progress is %s (FR5)", async (welcome, options, expected) => {
+  [{ onCurrent() {} }, true],
+  [{}, undefined],
+])("with the options %o, progress is %s (FR5)", async (options, expected) => {
   const client = connect(URL_A);
   client.subscribe("a", () => {}, options);
   client.joinGroup("g", "a", () => {}, options);
-  await socket().welcome(welcome);
+  await socket().welcome();
   const subs = socket()
     .take()
     .filter(({ t }) => t === "sub");
@@ -62,10 +60,10 @@ test("the end of one transaction does not end the next, which was reported meanw
 test("onCurrent gets one argument, and no call for a change between two reasons (PC16)", async () => {
   const calls: unknown[] = [];
   connect(URL_A).subscribe("a", () => {}, { onCurrent: (...args) => calls.push(args) });
-  await socket().welcome(FEATURES);
+  await socket().welcome();
   await socket().emit(subbed(), caughtUp());
   await socket().emit(progress("transaction"));
-  await reconnect(FEATURES);
+  await reconnect();
   await socket().emit(subbed(2), caughtUp(2));
   expect(calls).toEqual([[true], [false], [true]]);
 });
@@ -115,51 +113,39 @@ test.each([
   expect(await after(9_000)).toEqual(expected);
 });
 
-async function startSse(url: string) {
-  const [live, reasons] = [new LiveSocket({ gateways: [url], transport: "sse" }), [] as unknown[]];
+async function startSse() {
+  const [live, reasons] = [new LiveSocket({ gateways: [URL_A], transport: "sse" }), [] as unknown[]];
   const current = (_topic: string, _isCurrent: boolean, reason: unknown) => {
     if (reasons.at(-1) !== reason) reasons.push(reason);
   };
   const handle = live.records({ topics: ["a"], wantsProgress: true }, { records() {}, current });
-  const repeat = async (welcome: object, ...frames: object[]) => {
+  const repeat = async (...frames: object[]) => {
     handle.resume();
     await tick(30);
-    await request().emit({ t: "welcome", ...welcome }, ...frames);
+    await request().emit({ t: "welcome" }, ...frames);
   };
   live.start();
-  await repeat(FEATURES);
-  await repeat(FEATURES, clock(50_000), subbed(), caughtUp());
+  await repeat();
+  await repeat(clock(50_000), subbed(), caughtUp());
   reasons.splice(0, reasons.length - 1);
   return { live, reasons, repeat };
 }
 
 test("a repeated SSE request may reach a server with another clock (FR8)", async () => {
-  const { live, reasons, repeat } = await startSse(URL_A);
-  await repeat(FEATURES, clock(0), subbed());
+  const { live, reasons, repeat } = await startSse();
+  await repeat(clock(0), subbed());
   for (const ms of [2_000, 4_000]) await tick(2_000).then(() => request().emit(clock(ms)));
   expect(reasons).toEqual([null]);
   live.stop();
 });
 
 test("a late SSE request that is repeated lags until the next one has sent its backlog (FR8)", async () => {
-  const { live, reasons, repeat } = await startSse(URL_A);
+  const { live, reasons, repeat } = await startSse();
   for (let chunk = 0; chunk < 3; chunk++) await tick(3_000).then(() => request().write(": part of a message"));
-  await repeat(FEATURES, clock(59_000), subbed());
+  await repeat(clock(59_000), subbed());
   expect(reasons).toEqual([null, "lagging"]);
   await request().emit(progress(null));
   expect(reasons).toEqual([null, "lagging", null]);
-  live.stop();
-});
-
-test("once an SSE request has reached a server without progress, none asks for it again (FR8)", async () => {
-  const { live, repeat } = await startSse(URL_B);
-  expect(request().frames.at(-1)).toMatchObject({ t: "sub", progress: true });
-  await repeat({ features: ["versions"] });
-  await tick(250);
-  await repeat(FEATURES);
-  await tick(30);
-  expect(request().frames.at(-1)).toMatchObject({ t: "sub" });
-  expect(request().frames.at(-1)).not.toHaveProperty("progress");
   live.stop();
 });
 
@@ -168,7 +154,7 @@ test("a latest store drops the keys below a reported log start, and opens no pro
   const keys = () => [...store.getSnapshot().values.keys()];
   const logStart = (offset: number) => ({ t: "log_start", id: 1, topic: "a", log_start: `0:${offset}` });
   store.subscribe(() => {});
-  await socket().welcome({ features: ["progress"] });
+  await socket().welcome();
   await socket().emit(subbed(), recordsFrame(1, [0, 1, 2]), logStart(1));
   expect(keys()).toEqual(["k0", "k1", "k2"]);
   await socket().emit({ ...caughtUp(), next: "0:3" }, logStart(2));

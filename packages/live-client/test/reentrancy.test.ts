@@ -60,7 +60,7 @@ describe("a status listener", () => {
   ])("that subscribes to %s when the connection is live subscribes once", (_name, subscribe) => {
     const { sent, welcome } = start("live", subscribe);
     welcome();
-    expect(sent.map(({ t }) => t)).toEqual(["sub"]);
+    expect(sent.map(({ t }) => t)).toEqual(["heartbeat", "sub"]);
   });
 
   test("that stops a connecting socket prevents the connection", () => {

@@ -41,11 +41,12 @@ class ScriptedSocket extends EventTarget {
     return this.messages.splice(0).flat();
   }
 
-  /** Returns the client's `hello`. */
+  /** Returns the client's `hello`. It also takes the frame with which every client then requests heartbeats. */
   async welcome(fields: object = {}): Promise<Frame | undefined> {
     this.dispatchEvent(new Event("open"));
     const [hello] = this.take();
-    await this.emit({ t: "welcome", session: "s", broker: null, ...fields });
+    await this.emit({ t: "welcome", session: "s", broker: null, caller: "ann", ...fields });
+    if ((this.messages[0] as Frame | undefined)?.["t"] === "heartbeat") this.messages.shift();
     return hello;
   }
 
@@ -165,6 +166,14 @@ export async function reconnect(welcome: object = {}): Promise<void> {
   await socket().drop();
   await tick(250);
   await socket().welcome(welcome);
+}
+
+/** Advances the clock, while the server sends its heartbeats on the current WebSocket. */
+export async function idle(ms: number): Promise<void> {
+  for (let leftMs = ms; leftMs > 0; leftMs -= 5_000) {
+    await tick(Math.min(leftMs, 5_000));
+    await socket().emit({ t: "heartbeat" });
+  }
 }
 
 /** Advances the clock, and returns the values one millisecond before the end and at the end. */

@@ -52,7 +52,7 @@ export const SubRecordsFrame = Type.Object(
     partitions: Type.Optional(Type.Array(PartitionSchema, { minItems: 1, maxItems: 1_000 })),
     from: Type.Optional(From),
     filter: Type.Optional(RecordFilter),
-    check_retention: Type.Optional(Type.Boolean({ description: "has no effect" })),
+    check_retention: Type.Optional(Type.Boolean({ deprecated: true, description: "ignored; a 0.6.0 page sends it" })),
     mode: Type.Optional(literals(["all", "sample"])),
     max_rate: Type.Optional(
       Type.Integer({ minimum: 1, maximum: 100_000, description: "records per second in sample mode" }),
@@ -178,7 +178,7 @@ export const WelcomeFrame = Type.Object({
     messages_per_second: Type.Integer(),
   }),
   features: Type.Array(Type.String()),
-  caller: Type.Optional(Type.String({ description: "an id of the user and, for a page token, its subject" })),
+  caller: Type.String({ description: "an id of the user and, for a page token, its subject" }),
   key_ids: Type.Optional(
     Type.Array(Type.String(), { description: "without a subject: an id of each key and prefix that the token reads" }),
   ),

@@ -52,36 +52,16 @@ test("a condition among several records is rejected", async () => {
     await expect(client.produce("t", all)).rejects.toThrow("2 records");
 });
 
-test("conditions have their own frames until the server has sent a version (WB11)", async () => {
+test("conditions share a frame with other calls, and each call has its own result", async () => {
   const { write } = await open();
   const outcomes = [write({ ifMatch: "v1" }), write({ ifNoneMatch: "*" }), write()];
   await tick();
   await produced("p1");
   await tick(12);
-  expect(sent()).toEqual([
-    [],
-    [
-      { body, if_match: "v1" },
-      { body, if_none_match: "*" },
-    ],
-    [{ body }],
-  ]);
+  expect(sent()).toEqual([[], [{ body, if_match: "v1" }, { body, if_none_match: "*" }, { body }]]);
   const conflict = problem(412, "conflict", { current_version: "v2" });
-  await produced("p2", { offsets, version: "v2" }, { offsets: [], problem: conflict });
-  expect(outcomes).toMatchObject([{ value: [{ version: "v2" }] }, { error: conflict }, {}]);
-  write();
-  write({ ifMatch: "v2" });
-  await tick(12);
-  expect(sent()).toEqual([[{ body }, { body, if_match: "v2" }]]);
-});
-
-test("the rejection of release 0.4.0 advises an upgrade", async () => {
-  const outcome = (await open()).write({ ifMatch: "v" });
-  await tick();
-  await produced("p1");
-  const detail = "produce: /writes/0/if_match is not a field of /writes/0";
-  await socket().emit({ t: "error", id: "p2", problem: problem(422, "invalid-frame", { detail }) });
-  expect(outcome.error).toMatchObject({ status: 501, side_effects: "none" });
+  await produced("p2", { offsets, version: "v2" }, { offsets: [], problem: conflict }, { offsets });
+  expect(outcomes).toMatchObject([{ value: [{ version: "v2" }] }, { error: conflict }, { value: [{}] }]);
 });
 
 test("a conditional write never becomes a plain request, and the next call does (WB11)", async () => {

@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from "vitest";
 import {
   around,
   countingTokens,
+  idle,
   outcomeOf,
   problem,
   request,
@@ -29,7 +30,7 @@ function produced(frame: unknown) {
   return { t: "produced", id, partitions: 3, keyless_partition: 0, results: writes.map(() => RESULT) };
 }
 
-const confirmRequest = (caller?: string) =>
+const confirmRequest = (caller = "ann") =>
   request().end({ t: "welcome", caller }, produced(request().frames[0]), { t: "error", id: "other" });
 const confirmFrames = () => socket().emit(...socket().take().map(produced));
 
@@ -44,7 +45,7 @@ async function start(token?: Token) {
     return outcome;
   };
   const first = await write();
-  await confirmRequest("ann");
+  await confirmRequest();
   return { write, first, post, tokens };
 }
 
@@ -131,7 +132,7 @@ describe("over HTTP (WB5)", () => {
     }
   });
 
-  test.each(["ann", undefined, "bob"])(
+  test.each(["ann", "bob"])(
     "a call of ann fails only if the server names another caller: %s (WB10)",
     async (caller) => {
       const { first, tokens } = await start(countingTokens());
@@ -233,7 +234,7 @@ describe("on a shared connection", () => {
     await tick(12);
     expect(socket().messages).toMatchObject([{ writes: [{}] }, { writes: [{}, {}] }]);
     await confirmFrames();
-    await tick(35_000);
+    await idle(35_000);
     expect([outcomes, sockets[0]!.isClosed]).toEqual([[WRITTEN, WRITTEN, WRITTEN], false]);
   });
 
@@ -246,9 +247,9 @@ describe("on a shared connection", () => {
     expect(socket().take()).toMatchObject([{ writes: [{}, {}, {}] }]);
   });
 
-  test("30 s of silence cause a reconnect, for which the calls wait (WB2)", async () => {
+  test("silence causes a reconnect, for which the calls wait (WB2)", async () => {
     const { first } = await share(PRODUCE);
-    expect(await around(30_100, () => socket().isClosed)).toEqual([false, true]);
+    expect(await around(13_400, () => socket().isClosed)).toEqual([false, true]);
     await tick(5_000);
     await socket().welcome(PRODUCE);
     expect([socket().take(), requests]).toMatchObject([[{ id: "p2", producer: { resent_partitions: 3 } }], []]);

@@ -23,8 +23,6 @@ const CHECK_MS = 100;
 /** This many calls without an idle interval open a connection, even if they are not concurrent. */
 const BURST_CALLS = 10;
 const CONNECT_MS = 2_000;
-/** Above the server's ping interval, and early enough to resend the calls of a half-open connection. */
-const SILENT_MS = 30_000;
 const UNAVAILABLE_MS = 60_000;
 /** A request without a response is repeated after this long, plus the time for its upload at a slow rate. */
 const REQUEST_MS = 15_000;
@@ -199,7 +197,7 @@ export class Producer {
     }
     const isFromProxy = problem?.type === "/problems/unexpected-answer";
     const needsToken = problem?.status === 401 && token !== undefined && this.#mayRenew && !this.#wasTokenRejected;
-    if (problem?.type === "/problems/unknown-path" || (isFromProxy && [403, 404, 405].includes(problem!.status))) {
+    if (isFromProxy && [403, 404, 405].includes(problem!.status)) {
       this.#framesRouteAfterMs = performance.now() + UNAVAILABLE_MS;
       this.#queue.unframe(framed);
     } else if (problem === undefined || needsToken || (problem.retriable && problem.status >= 500)) {
@@ -233,14 +231,13 @@ export class Producer {
     return result;
   }
 
-  #identify(caller: string | undefined): void {
-    if (caller !== undefined && caller !== (this.#caller ?? caller)) this.#queue.onCallerChanged(this.#renewedAt);
+  #identify(caller: string): void {
+    if (caller !== (this.#caller ?? caller)) this.#queue.onCallerChanged(this.#renewedAt);
     this.#caller = caller;
   }
 
   #check(): void {
     if (this.#pendingCalls > 0) {
-      this.#connection?.checkSilence(SILENT_MS);
       this.#queue.expire(runningMs());
       this.#flush();
     } else if (!this.#wasActive) {
@@ -270,7 +267,7 @@ export class Producer {
       if (this.#connection !== connection) return;
       const mayConnect = state === "connecting" || (state === "waiting" && this.#waitUntilMs === Infinity);
       if (state !== "live") this.#queue.onSocketLost();
-      if (state === "live") this.#identify(connection.caller);
+      if (state === "live") this.#identify(connection.caller!);
       if (connection.offers("produce")) {
         this.#waitUntilMs = Infinity;
         this.#openAfterMs = 0;

@@ -7,7 +7,7 @@ import {
   type ProducedFrame,
   type ProduceFrame,
 } from "@vitrine/api";
-import { noConditionalWrites, noResponse, userChanged } from "../problem-error.ts";
+import { framesBlocked, noResponse, userChanged } from "../problem-error.ts";
 
 /** Even if each character takes three bytes, the frame is below the WebSocket's limit. */
 const FRAME_CHARS_MAX = 250_000;
@@ -55,8 +55,6 @@ interface Topic {
   readonly denied: (readonly [Call, Problem])[];
   isRenewing?: boolean;
   isPosting?: boolean;
-  /** The server has shown that it knows conditions. An older one rejects the whole frame for one (WB11). */
-  hasVersions?: boolean;
   gapEndMs: number;
   layout?: Pick<ProducedFrame, "partitions" | "keyless_partition">;
 }
@@ -77,7 +75,7 @@ export interface Framed {
 /** What the driver can do at the moment. */
 export interface Routes {
   readonly hasSocket: boolean;
-  /** False for a server without `POST /frames`. */
+  /** False behind a proxy that blocks `POST /frames`. */
   readonly hasFramesRoute: boolean;
   /** Calls from this number on wait for the start of a subscription to the topic. */
   readonly heldFrom: (topic: string) => number;
@@ -144,20 +142,18 @@ export class WriteQueue {
     const framed = this.#frames.get(response.id);
     if (framed === undefined) return;
     const { topic, calls, frame } = framed;
-    // A server of an earlier release. Later frames have the field too, or they could overtake this one.
+    // A 0.6.0 server. Later frames have the field too, or they could overtake this one.
     if (response.t === "error" && frame.state && /state is not a field/.test(response.problem.detail)) {
       delete frame.state;
       return this.retry(framed, false, 0);
     }
     this.#end(framed);
     if (response.t === "error") {
-      const problem = /_match is not a field/.test(response.problem.detail) ? noConditionalWrites() : response.problem;
-      for (const call of calls.length > 0 ? calls : topic.calls.splice(0)) reject(framed, call, problem);
+      for (const call of calls.length > 0 ? calls : topic.calls.splice(0)) reject(framed, call, response.problem);
       return;
     }
     const { results, ...layout } = response;
     topic.layout = layout;
-    topic.hasVersions ||= results.some(({ version }) => version);
     topic.calls.unshift(...calls.filter((_, index) => results[index]!.redirected));
     for (const [index, result] of results.entries())
       if (result.problem) reject(framed, calls[index]!, result.problem as Problem, result.offsets.length > 0);
@@ -230,8 +226,8 @@ export class WriteQueue {
     if (frames.length > 0 && count === topic.calls.length && startMs < topic.gapEndMs) return;
     if (isPlain) {
       const call = topic.calls.shift()!;
-      // On that route, an older server would ignore the condition. `post` sends no schema either.
-      if (isConditional(call) || call.hasSchema) call.settle(noConditionalWrites());
+      // `post` sends neither a condition nor a schema.
+      if (isConditional(call) || call.hasSchema) call.settle(framesBlocked());
       else {
         topic.isPosting = true;
         call.post(() => (topic.isPosting = false));
@@ -277,12 +273,11 @@ export function uploadMs({ calls }: Framed): number {
 }
 
 /** The first call counts whatever its size. */
-function countForFrame({ calls, hasVersions }: Topic, untilNumber: number): number {
+function countForFrame({ calls }: Topic, untilNumber: number): number {
   let [count, chars] = [0, 0];
   for (const call of calls) {
     const { write, number } = call;
     if (call.hasSchema !== calls[0]!.hasSchema || call.isState !== calls[0]!.isState) break;
-    if (!hasVersions && isConditional(call) !== isConditional(calls[0]!)) break;
     chars += write.body.length;
     if (number >= untilNumber || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;
     count++;

@@ -5,7 +5,7 @@ import { ProblemError } from "../problem-error.ts";
 import { HungHandlers } from "./hung-handlers.ts";
 import { jobKey, parseJobs, wireAcknowledgement } from "./job-json.ts";
 import { addDelayMs, receiveRequest } from "./options.ts";
-import { isTransient, isUnsupported } from "./retry.ts";
+import { isTransient } from "./retry.ts";
 
 const COMMON = '"topic":"jobs","partition":2,"timestamp":900,"headers":[["h","1"]],"delivery_count":4,"lock_ms":5000';
 const JOBS = parseJobs(`{"jobs":[
@@ -74,7 +74,7 @@ test("options get the API's names, and a delay is rounded up and limited", () =>
   expect(() => receiveRequest({ waitMs: 60_001 })).toThrow(RangeError);
 });
 
-test("WK5 errors of the server and of load are transient, and those of an earlier release are not", () => {
+test("WK5 errors of the server and of load are transient, and those of the request are not", () => {
   const errorOf = (status: number, slug = "any", retriable = false) =>
     new ProblemError({
       ...httpProblem({ status, slug: "bad-request", title: "", detail: "" }),
@@ -83,7 +83,6 @@ test("WK5 errors of the server and of load are transient, and those of an earlie
     });
   const statuses = [400, 403, 404, 408, 409, 422, 429, 500, 501, 503];
   expect(statuses.filter((status) => isTransient(errorOf(status)))).toEqual([408, 429, 500, 503]);
-  expect(statuses.filter((status) => isUnsupported(errorOf(status)))).toEqual([400, 422, 501]);
   expect([errorOf(404, "unknown-queue"), errorOf(409, "any", true), new Error("own")].map(isTransient)).toEqual([
     true,
     true,

@@ -10,7 +10,7 @@ import type { HungHandlers } from "./hung-handlers.ts";
 import { RejectError, RetryError } from "./job-errors.ts";
 import type { QueueCalls } from "./queue-calls.ts";
 import type { Job, JobHandler } from "./queue-types.ts";
-import { isTransient, isUnsupported, pause } from "./retry.ts";
+import { isTransient, pause } from "./retry.ts";
 
 const ACKNOWLEDGE_MS = 60_000;
 /** How long a handler has to react to `jobTimeoutMs` before it counts as hung. */
@@ -149,8 +149,8 @@ export class JobRun<Value> {
     try {
       await this.#send(action, this.#closed, ACKNOWLEDGE_MS);
     } catch (error) {
-      // Apache Kafka and earlier releases cannot take a delivery back.
-      if (action.action !== "return" || !isUnsupported(error)) throw error;
+      // Apache Kafka cannot take a delivery back.
+      if (action.action !== "return" || !(error instanceof ProblemError) || error.problem.status !== 501) throw error;
       await this.#acknowledge({ action: "release", reason: STOPPED });
     }
   }

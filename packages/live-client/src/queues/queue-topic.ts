@@ -29,7 +29,7 @@ async function lookUp(http: HttpQueue, requested: string | undefined): Promise<s
   try {
     return await http.topic(requested);
   } catch (error) {
-    // A producer may have no permission on the queue, and an earlier release lacks the route. It can still write to
+    // A producer may have no permission on the queue, and a 0.6.0 server lacks the route. It can still write to
     // the topic that it expects, but must not create that: the queue would then be one that reads another topic.
     const topic = requested ?? http.queue;
     const { status, type } = error instanceof ProblemError ? error.problem : { status: 0, type: "" };

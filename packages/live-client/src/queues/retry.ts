@@ -10,11 +10,6 @@ export function isTransient(error: unknown): error is ProblemError {
   return retriable || status >= 500 || status === 408 || status === 429 || type === "/problems/unknown-queue";
 }
 
-/** Whether an earlier release, or a gateway for Apache Kafka, may have rejected the request as unsupported. */
-export function isUnsupported(error: unknown): error is ProblemError {
-  return error instanceof ProblemError && [400, 422, 501].includes(error.problem.status);
-}
-
 /** Resolves with true after the delay, or with false as soon as the signal fires. */
 export function pause(delayMs: number, signal: AbortSignal): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false);

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import {
   around,
+  idle,
   outcomeOf,
   problem,
   request,
@@ -50,7 +51,7 @@ test("the first receive waits for the WebSocket, and gets the text of its own re
   expect(await socket().welcome()).toEqual({ t: "hello", client: "vitrine-worker" });
   await socket().emit({ t: "clock" }, { t: "jobs", id: 2 }, { t: "jobs", id: 1 });
   cancelled.abort();
-  await tick(50_000);
+  await idle(50_000);
   expect([outcome, queue.isOrdered, sockets.length]).toEqual([{ value: '{"t":"jobs","id":1}' }, true, 1]);
   expect(socket().take()).toEqual([{ t: "receive", id: 1, queue: "mail", wait_ms: 100 }]);
 });
@@ -135,7 +136,8 @@ test("a request fails with the server's error, or when the connection is lost", 
 test("an overdue acknowledgement fails, and an overdue receive is cancelled first", async () => {
   const { queue, receive } = await connect();
   const [received, accepted] = [receive(), outcomeOf(queue.acknowledge([accept("a")]))];
-  expect(await around(40_000, () => "error" in accepted)).toEqual([false, true]);
+  await idle(39_000);
+  expect(await around(1_000, () => "error" in accepted)).toEqual([false, true]);
   socket().take();
   expect(await around(100, () => socket().take())).toEqual([[], [{ t: "cancel", id: 1 }]]);
   expect(await around(10_000, () => "error" in received)).toEqual([false, true]);
@@ -147,6 +149,6 @@ test("a cancelled receive still returns the jobs that crossed the cancellation (
   const outcome = receive();
   cancelled.abort();
   await socket().emit({ t: "jobs", id: 1 });
-  await tick(50_000);
+  await idle(50_000);
   expect([socket().take().slice(1), "value" in outcome]).toEqual([[{ t: "cancel", id: 1 }], true]);
 });

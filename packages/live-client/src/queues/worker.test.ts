@@ -273,7 +273,6 @@ test("WK8 a timeout ends the stop even if the server never responds", async () =
 
 test.each([
   [failure(501, "not-supported"), "release"],
-  [failure(422, "invalid-body"), "release"],
   [DISCONNECTED, "return"],
 ])("WK8 a return that fails with %s is followed by a %s", async (error, action) => {
   const s = await new Scenario().deliver("a");
@@ -295,16 +294,6 @@ test.each([
   expect(s.receives).toHaveLength(3);
   await pass(s, 1);
   expect([s.receives.map(({ request }) => request.running), s.errors]).toEqual([[0, 1, 0, 0], []]);
-});
-
-test("WK10 a server that rejects running is not sent it for a minute", async () => {
-  const s = new Scenario({ concurrency: 2 });
-  s.receives[0]!.reject(failure(422, "unknown parameter running"));
-  await tick();
-  await s.deliver();
-  await tick(60_000);
-  await s.deliver();
-  expect(s.receives.map(({ request }) => request.running)).toEqual([0, undefined, undefined, 0]);
 });
 
 test("WK11 a running job continues under a new receipt, whatever happens to the old one", async () => {

@@ -8,7 +8,7 @@ import { type JobHost, JobRun } from "./job-run.ts";
 import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./options.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import type { Job, JobHandler, QueueWorker, WorkerOptions } from "./queue-types.ts";
-import { isTransient, isUnsupported, pause } from "./retry.ts";
+import { isTransient, pause } from "./retry.ts";
 import { checkOptions } from "../known-options.ts";
 
 /** Below the idle timeouts of common proxies. */
@@ -16,8 +16,6 @@ const WAIT_MS = 20_000;
 const RELEASE_MS = 2_000;
 /** A job that has run this long no longer keeps others waiting, because it may never end (WK10). */
 const ISOLATION_MS = 300_000;
-/** How long receives omit `running` after a server of an earlier release has rejected it. */
-const EARLIER_RELEASE_MS = 60_000;
 
 type Options<Value> = Omit<WorkerOptions<Value>, "url">;
 
@@ -53,7 +51,6 @@ class Worker<Value> {
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #hasTimedOut = false;
-  #omitsRunningUntilMs = -Infinity;
   #wake = () => {};
 
   constructor(calls: QueueCalls, handler: JobHandler<Value>, options: Options<Value>) {
@@ -140,16 +137,9 @@ class Worker<Value> {
     return [];
   }
 
-  async #request(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
-    const { calls } = this.#host;
-    if ((this.#options.concurrency ?? 1) > 1 && performance.now() >= this.#omitsRunningUntilMs)
-      try {
-        return await calls.receive({ ...request, running: this.#recentRuns().length }, signal);
-      } catch (error) {
-        if (!isUnsupported(error) || !JSON.stringify(error.problem).includes("running")) throw error;
-        this.#omitsRunningUntilMs = performance.now() + EARLIER_RELEASE_MS;
-      }
-    return calls.receive(request, signal);
+  #request(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
+    const running = (this.#options.concurrency ?? 1) > 1 && { running: this.#recentRuns().length };
+    return this.#host.calls.receive({ ...request, ...running }, signal);
   }
 
   #start(job: Job<Value>): void {

@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import {
   around,
   countingTokens,
+  idle,
   problem,
   reconnect,
   recordsFrame,
@@ -98,9 +99,9 @@ test("a store has caught up when all its topics have, and then sends no probes",
     expect(state().status).toBe(status);
   }
   const snapshot = state();
-  await tick(35_000);
+  await idle(35_000);
   await socket().emit({ t: "caught_up", id: 1, next: "0:0" });
-  await tick(35_000);
+  await idle(35_000);
   expect([starts().length, state() === snapshot]).toEqual([1, true]);
 });
 

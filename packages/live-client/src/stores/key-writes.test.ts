@@ -250,7 +250,7 @@ test.each<[object, object, string]>([
   [{ encoding: "text" }, {}, "set() replaces it"],
   [{ keyBase64: true }, {}, "plain string"],
   [{ decodedKey: 1 }, {}, "plain string"],
-  [{ version: undefined }, {}, "0.5.0"],
+  [{ version: undefined }, {}, "no version"],
   [{}, { filter: { key: "x" } }, "filter"],
   [{}, { filter: { keyPrefix: "x" } }, "filter"],
   [{}, { filter: { key_prefix: "x" } }, "filter"],

@@ -7,7 +7,7 @@
  */
 import { parseVersion } from "@vitrine/api";
 import type { Problem, ProducedRange } from "../browser-types.ts";
-import { noConditionalWrites, userChanged } from "../problem-error.ts";
+import { userChanged } from "../problem-error.ts";
 import { countUpdates, decideRecord, type Shown, shownAfter } from "./update-decisions.ts";
 import { checkEditable, type Json, storeError, writeProblem } from "./write-checks.ts";
 import {
@@ -236,7 +236,7 @@ export class KeyWrites<Store extends Origin> {
     this.#queued.splice(0, count);
     if (!isFromServer) this.#attempts.push({ key, writes: updates, state: { name: "reading" } });
     else if (obstacle) for (const write of updates) write.reject(obstacle[0]);
-    else if (record!.writes) for (const write of updates) write.reject(storeError(noConditionalWrites()));
+    else if (record!.writes) for (const write of updates) write.reject(new TypeError(`key "${key}" has no version`));
     else for (const write of updates) settle(write, base!.version);
   }
 

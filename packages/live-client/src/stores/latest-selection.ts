@@ -384,7 +384,7 @@ export class LatestSelection extends RecordStore<unknown, View> implements Writi
     }
     if (state) this.#replace(state);
     else {
-      // Release 0.3.0 has no such route. For other errors, the subscription reports its own.
+      // The log is read instead (CS5). If that fails too, the subscription reports its own error.
       this.cursors.clear();
       [this.#table, this.#sync, this.hasRecords, this.#passed] = [new KeyTable(), { name: "replaying" }, false, null];
     }

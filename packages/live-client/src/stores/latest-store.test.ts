@@ -220,19 +220,12 @@ describe("a backlog (CS6, CS7)", () => {
   });
 });
 
-test("records below the log start are dropped on catching up, and by a probe of a 0.5.0 server (CS11)", async () => {
+test("records below the log start are dropped on catching up (CS11)", async () => {
   const { values, state } = await follow();
   await socket().emit(recordsFrame(1, [5], { log_start: 4 }));
   expect(values()).toEqual([3, 4, 5]);
-  await tick(30_000);
   await socket().emit(caughtUp(1, 6));
   const snapshot = state();
   await socket().emit(caughtUp(1, 6));
   expect([values(), state() === snapshot]).toEqual([[4, 5], true]);
-  expect(await around(35_000, starts)).toEqual([["0:5"], ["latest"]]);
-  await socket().emit({ t: "subbed", id: 2, start: "0:6", log_start: "0:5" });
-  expect([values(), socket().take()]).toEqual([[5], [{ t: "unsub", id: 2 }]]);
-  await socket().emit({ t: "error", id: 1, problem: problem(422) });
-  await tick(60_000);
-  expect(starts()).toEqual([]);
 });

@@ -232,32 +232,23 @@ export abstract class RecordStore<Value, View extends object> {
     for (const [topic, cursor] of cursors) this.cursors.set(topic, cursor);
   }
 
-  /**
-   * Only a new subscription gets the error of a missing leader. From a server up to 0.5.0, the same goes for the log
-   * start of a quiet partition (CS11).
-   */
-  #startProbes({ logStart, retrying }: Observer, signal: AbortSignal): void {
+  /** Only a new subscription gets the error of a missing leader (CS11). */
+  #startProbes({ retrying }: Observer, signal: AbortSignal): void {
     let probe: Subscription | undefined;
     const close = () => probe?.close();
-    const onStart = () => {
+    const observer: Observer = { isProbe: true, retrying, missing: close };
+    const handlers = { onStart: close, onGap() {}, onError: close, [OBSERVER]: observer };
+    const run = () => {
       close();
-      this.dropExpired?.();
+      if (this.#state.status !== "loading") return;
+      probe = this.client.subscribe(this.topics, () => {}, { ...this.#options, from: "latest", ...handlers });
+      timer = setTimeout(run, PROBE_INTERVAL_MS);
     };
-    const observer: Observer = { isProbe: true, logStart, retrying, missing: close };
-    const options = { ...this.#options, from: "latest", onStart, onGap() {}, onError: close, [OBSERVER]: observer };
-    const run = (isForLogStart: boolean) => {
-      stop();
-      const needsLogStart = isForLogStart && !activityOf(this.client).hasProgress;
-      if (this.#state.status === "loading" || (needsLogStart && this.#state.status === "caught-up"))
-        probe = this.client.subscribe(this.topics, () => {}, options);
-      timer = setTimeout(run, PROBE_INTERVAL_MS, this.dropExpired !== undefined);
-    };
-    let timer = setTimeout(run, FIRST_PROBE_MS, false);
-    const stop = () => {
+    let timer = setTimeout(run, FIRST_PROBE_MS);
+    signal.addEventListener("abort", () => {
       close();
       clearTimeout(timer);
-    };
-    signal.addEventListener("abort", stop);
+    });
   }
 
   #onKeys(topic: string, keyIds: readonly string[] | undefined, isResumed: boolean): void {

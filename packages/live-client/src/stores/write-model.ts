@@ -62,7 +62,7 @@ export const RULES_BY_CONDITION: Readonly<Record<StoreCondition, WriteRules>> = 
 /** A key's value at some moment, from a record, a receipt or a read. */
 export interface KeyState {
   readonly json: Json;
-  /** Null if the key has no value. Undefined if the record came from a server before 0.5.0. */
+  /** Null if the key has no value. Undefined if it is unknown, so that an update reads the key first. */
   readonly version: string | null | undefined;
   readonly record?: ConsumerRecord;
 }
