@@ -1,5 +1,5 @@
 /** The guide "Feeds and shared state" as printed. Only the ports differ, and the workspace stands in for npm. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, type Page, test } from "@playwright/test";
@@ -79,16 +79,9 @@ test("the requests at the start create, change, read and delete a key", async ()
   expect(await valuesOf("tickets")).toEqual([]);
 });
 
-test("the examples type-check against the published declarations, which mark the superseded names", async () => {
+test("the examples type-check against the published declarations", async () => {
   const flags = "--ignoreConfig --noEmit --strict --jsx react-jsx --module preserve --target esnext --lib esnext,dom";
   await project.run(`'${ROOT}/node_modules/.bin/tsc' ${flags} *.ts *.tsx`);
-  for (const ending of [".d.ts", ".d.cts"]) {
-    const text = ["browser-types", "react-records", "stores/store-types"]
-      .map((name) => readFileSync(join(project.dir, "node_modules/vitrine/types", CLIENT, name + ending), "utf8"))
-      .join("");
-    const marked = text.matchAll(/@deprecated[^]*?\*\/\s*(?:export declare function|readonly) (\w+)/g);
-    expect(Array.from(marked, ([, name]) => name)).toEqual(["key_prefix", "useRecords"]);
-  }
 });
 
 test("the options for Playwright declare the guide's topics", async () => {

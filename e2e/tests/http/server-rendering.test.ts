@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 
 const IMPORTS = `
   import { connect } from "@vitrine/live-client/browser";
-  import { useFeed, useLatest, useRecords, useStatus, useTable, useTopics } from "@vitrine/live-client/react";
+  import { useFeed, useLatest, useStatus, useTable, useTopics } from "@vitrine/live-client/react";
   import { createElement } from "react";
   import { renderToString } from "react-dom/server";
   import { scopeOf } from "../../../packages/live-client/src/snapshot-scope.ts";`;
@@ -14,12 +14,12 @@ const PAGE = `
   const from = (kind) => ({ initial: { records: [lamp], cursor: "0:1", scope: scopeOf(kind, "stock", {}) } });
   const sameOrigin = connect();
   const Stock = () =>
-    useRecords(cluster, "stock", from("history"))[0].key +
+    useFeed(cluster, "stock", from("history")).records[0].key +
     useLatest(sameOrigin, "stock", from("latest")).values.get("lamp") +
-    useRecords(cluster, "stock", { ...from("history"), filter: { key: "desk" } }).length;
+    useFeed(cluster, "stock", { ...from("history"), filter: { key: "desk" } }).records.length;
   function Page() {
     const { status, records } = useFeed(cluster, "chat", { from: -20 });
-    const lists = [records, useRecords(cluster, "chat"), useTopics(cluster), useTable(cluster, "scores").rows];
+    const lists = [records, useTopics(cluster), useTable(cluster, "scores").rows];
     return [useStatus(cluster).state, status, lists.flat().length, useLatest(cluster, "stock").values.size].join(" ");
   }
   console.log(renderToString(createElement(Page)), renderToString(createElement(Stock)));`;

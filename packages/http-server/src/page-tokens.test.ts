@@ -42,7 +42,7 @@ test.each([
   ["GET /groups", "page origin"],
   ["GET /groups/:group{,/lag,/offsets,/members,/members/:member/records}", "page origin"],
   ["{POST /groups/:group/members,DELETE /groups/:group/members/:member}", "page origin"],
-  ["{POST,PUT} /groups/:group/members/:member/commit", "page origin"],
+  ["POST /groups/:group/members/:member/commit", "page origin"],
   ["POST /queues/:queue/{receive,acknowledge}", "page origin"],
   ["POST /queues/:queue/jobs/:receipt/{accept,release,reject,extend,return}", "page origin"],
   ["GET /sql/tables/:name/changes", "page origin url sql"],

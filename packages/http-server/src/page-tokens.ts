@@ -69,7 +69,6 @@ const RECORD_ROUTES = [
   "POST /groups/:group/members",
   "GET /groups/:group/members/:member/records",
   "POST /groups/:group/members/:member/commit",
-  "PUT /groups/:group/members/:member/commit",
   "DELETE /groups/:group/members/:member",
   "POST /queues/:queue/topic",
   "POST /queues/:queue/receive",

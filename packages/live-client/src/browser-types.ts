@@ -107,8 +107,6 @@ export interface Batch {
 export interface RecordFilter {
   readonly key?: string;
   readonly keyPrefix?: string;
-  /** @deprecated Use `keyPrefix`, which is the same. This is the spelling of the HTTP API. */
-  readonly key_prefix?: string;
 }
 
 /** Where a subscription started in a topic. */

@@ -1,6 +1,6 @@
 /** The hooks that subscribe to records. Each reads a store, which shares its subscription with equal ones. */
 import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
-import type { ConsumerRecord, Problem, RecordsClient } from "./browser-types.ts";
+import type { Problem, RecordsClient } from "./browser-types.ts";
 import { logProblem } from "./problem-error.ts";
 import { useStartKey } from "./react-start.ts";
 import { withMatchingInitial } from "./snapshot-scope.ts";
@@ -18,19 +18,6 @@ interface HookOptions {
 export interface UseLatestOptions<Value = never> extends LatestStoreOptions<Value>, HookOptions {}
 
 export interface UseRecordsOptions<Value = never> extends FeedStoreOptions<Value>, HookOptions {}
-
-/**
- * Returns the most recent records of the topics, oldest first, and updates as new ones arrive.
- *
- * @deprecated Use `useFeed(cluster, topics, options).records`. `useFeed` also reports whether they are current.
- */
-export function useRecords<Value = unknown>(
-  cluster: RecordsClient,
-  topics: string | readonly string[],
-  options: UseRecordsOptions<Value> | UseRecordsOptions = {},
-): readonly ConsumerRecord<Value>[] {
-  return useFeed<Value>(cluster, topics, options).records;
-}
 
 /** Returns the most recent records of the topics, whether they are current, and a way to load earlier ones. */
 export function useFeed<Value = unknown>(

@@ -8,7 +8,7 @@ export function scopeOf(kind: SnapshotKind, topic: string, { filter, partitions,
   const sorted = partitions && [...partitions].sort((a, b) => a - b);
   // Left out by default, so that a snapshot that a page stored with an earlier release still applies.
   const format = valueFormat === "schema" ? [valueFormat] : [];
-  return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix ?? filter?.key_prefix, sorted, ...format]);
+  return JSON.stringify([kind, topic, filter?.key, filter?.keyPrefix, sorted, ...format]);
 }
 
 /** Removes an `initial` that covers something else. Throws a TypeError if it is invalid. */

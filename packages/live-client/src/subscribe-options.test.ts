@@ -20,7 +20,6 @@ test.each<[object, object | undefined]>([
   [{ filter: {} }, {}],
   [{ filter: { key: "", keyPrefix: undefined } }, { key: "" }],
   [{ filter: { keyPrefix: "p" } }, { key_prefix: "p" }],
-  [{ filter: { key_prefix: "p" } }, { key_prefix: "p" }],
 ])("the options %j have the filter %j", (options, filter) => {
   expect(wireFilter(options)).toStrictEqual(filter);
 });
@@ -30,6 +29,7 @@ test.each<[object, string]>([
   [{ filters: {} }, "filters"],
   [{ filter: () => true }, "function"],
   [{ filter: { keys: "k" } }, "filter.keys"],
+  [{ filter: { key_prefix: "p" } }, "filter.key_prefix is unknown; use key or keyPrefix"],
   [{ filter: { monkey: "k" } }, "filter.monkey"],
   [{ filter: { key: undefined } }, "undefined"],
   [{ filter: { key: 7 } }, "7"],

@@ -20,10 +20,10 @@ export function wireFilter(options: { readonly filter?: RecordFilter | undefined
   const entries = Object.entries(filter) as [string, unknown][];
   const isMissing = entries.every(([, value]) => value === undefined);
   for (const [name, value] of entries)
-    if (!/^key(Prefix|_prefix)?$/.test(name)) reject(`filter.${name} is unknown; use key or keyPrefix`);
+    if (name !== "key" && name !== "keyPrefix") reject(`filter.${name} is unknown; use key or keyPrefix`);
     else if (typeof value !== "string" && (isMissing || value !== undefined))
       reject(`filter.${name} must be a string, but got ${String(value)}; subscribe once it is known`);
-  return definedFields({ key: filter.key, key_prefix: filter.keyPrefix ?? filter.key_prefix });
+  return definedFields({ key: filter.key, key_prefix: filter.keyPrefix });
 }
 
 /** Throws a ProblemError. */

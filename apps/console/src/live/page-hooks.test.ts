@@ -1,9 +1,9 @@
 /** The hooks of `vitrine/react`. They are tested and type-checked with the console, which has React's renderer. */
 import { act, cleanup, renderHook } from "@testing-library/react";
 import {
+  useFeed,
   useGroups,
   useLatest,
-  useRecords,
   type UseRecordsOptions,
   useStatus,
   useTable,
@@ -54,7 +54,7 @@ function scriptedCluster() {
 test("a hook subscribes once while it is enabled, and again only if its arguments change by value (CS9)", async () => {
   const { cluster, log, deliver } = scriptedCluster();
   const { render, result, unmount } = await mount(function useTopic(topic: string) {
-    return useRecords(cluster, [topic], { enabled: topic !== "", partitions: [0] });
+    return useFeed(cluster, [topic], { enabled: topic !== "", partitions: [0] }).records;
   }, "a");
   await deliver([{ topic: "a", value: 1 }]);
   await render("a");
@@ -74,7 +74,7 @@ test("an error goes to the latest handler, and only another first page replaces 
   const onError = vi.fn();
   const { render, result } = await mount(
     function usePage(options: UseRecordsOptions) {
-      return useRecords(cluster, "a", options);
+      return useFeed(cluster, "a", options).records;
     },
     { initial: page(7) },
   );
@@ -141,7 +141,7 @@ test.each<[string, (isLater: boolean, storedMs: number) => From, number[]]>([
     const { cluster, subscribe } = scriptedCluster();
     const startMs = Date.now();
     const useFrom = vi.fn(function useStart(storedMs: number) {
-      return useRecords(cluster, "a", { from: from(storedMs > startMs, storedMs) });
+      return useFeed(cluster, "a", { from: from(storedMs > startMs, storedMs) }).records;
     });
     const { render } = await mount(useFrom, startMs);
     await tick(2_000);

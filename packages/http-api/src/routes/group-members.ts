@@ -168,29 +168,24 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     },
   });
 
-  for (const method of ["POST", "PUT"] as const) {
-    addRoute(routes, method, "/groups/:group/members/:member/commit", {
-      tags: ["groups"],
-      operationId: method === "POST" ? "commitMember" : "putMemberCommit",
-      permission: onGroup("READ"),
-      summary:
-        method === "PUT"
-          ? "Same as POST"
-          : "Commit as the member: {} for the latest poll's records, or offsets by topic and partition",
-      params: MemberParams,
-      ...optionalBody(CommitOffsetsBody),
-      response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
-      options: { preHandler, onRequest: noteArrival },
-      async handler(request) {
-        const { group, member } = request.params;
-        const session = await request.services.sessions.find(group, member);
-        session.usedBy(request.identity);
-        const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
-        const named = Object.keys(body).length === 0 ? null : await offsetsOf(request, body);
-        return { group, committed: await session.commit(named, arrivalsMs.get(request.raw)) };
-      },
-    });
-  }
+  addRoute(routes, "POST", "/groups/:group/members/:member/commit", {
+    tags: ["groups"],
+    operationId: "commitMember",
+    permission: onGroup("READ"),
+    summary: "Commit as the member: {} for the latest poll's records, or offsets by topic and partition",
+    params: MemberParams,
+    ...optionalBody(CommitOffsetsBody),
+    response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
+    options: { preHandler, onRequest: noteArrival },
+    async handler(request) {
+      const { group, member } = request.params;
+      const session = await request.services.sessions.find(group, member);
+      session.usedBy(request.identity);
+      const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
+      const named = Object.keys(body).length === 0 ? null : await offsetsOf(request, body);
+      return { group, committed: await session.commit(named, arrivalsMs.get(request.raw)) };
+    },
+  });
 
   addRoute(routes, "DELETE", "/groups/:group/members/:member", {
     tags: ["groups"],

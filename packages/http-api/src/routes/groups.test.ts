@@ -157,7 +157,7 @@ test("members share the partitions, read each record once, and commit their own"
   }
   // Each offset is committed by the member that owns its partition.
   await call("PUT", "/groups/billing/offsets", { orders: { 1: 6 }, users: { 0: 1 } });
-  await call("PUT", `/groups/billing/members/${bob.json.member}/commit`, { users: { 1: 3 } });
+  await call("POST", `/groups/billing/members/${bob.json.member}/commit`, { users: { 1: 3 } });
   const { offsets } = await get<GroupOffsetsReply>("/groups/billing/offsets");
   expect(offsets).toEqual({ orders: { 0: 5, 1: 6 }, users: { 0: 1, 1: 3 } });
   const detail = await get<GroupDetail>("/groups/billing");

@@ -190,7 +190,6 @@ describe("initial (CS10)", () => {
 
   test.each<[FeedStoreOptions, number]>([
     [{ partitions: [10, 2, 3] }, 1],
-    [{ filter: { key_prefix: "p" } }, 1],
     [{ partitions: [2] }, 0],
     [{ filter: { keyPrefix: "q" } }, 0],
   ])("is used only for an equal scope: %j", (changed, count) => {

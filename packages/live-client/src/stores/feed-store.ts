@@ -17,7 +17,7 @@ export function feedStore<Value = unknown>(
   topics: string | readonly string[],
   options: FeedStoreOptions<Value> = {},
 ): Store<Feed<Value>> & Loadable<Feed<Value>> {
-  checkOptions("useFeed(), useRecords() or feedStore", options, { ...STORE_OPTIONS, keep: 1 });
+  checkOptions("useFeed() or feedStore", options, { ...STORE_OPTIONS, keep: 1 });
   const matching = withMatchingInitial("history", topics, withFeedDefaults(options));
   const feed = new FeedStore(client, [topics].flat(), matching);
   return { ...feed.store, load: () => awaitLoad(feed.store, () => feed) };

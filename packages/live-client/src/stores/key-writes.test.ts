@@ -253,7 +253,6 @@ test.each<[object, object, string]>([
   [{ version: undefined }, {}, "no version"],
   [{}, { filter: { key: "x" } }, "filter"],
   [{}, { filter: { keyPrefix: "x" } }, "filter"],
-  [{}, { filter: { key_prefix: "x" } }, "filter"],
   [{ schemaError: "unknown id" }, { valueFormat: "schema" }, "binary"],
 ])("an update of the record %o in a store with %j is rejected (PW8)", async (fields, options, text) => {
   const { page, store } = await open(fields, options);

@@ -63,7 +63,8 @@ describe("latest stores", () => {
 
   test.each<[LatestStoreOptions, LatestStoreOptions, boolean]>([
     [{}, { copy: true, valueFormat: "auto" }, true],
-    [{ filter: { keyPrefix: "k" }, partitions: [0, 1] }, { partitions: [1, 0], filter: { key_prefix: "k" } }, true],
+    [{ filter: { keyPrefix: "k" }, partitions: [0, 1] }, { partitions: [1, 0], filter: { keyPrefix: "k" } }, true],
+    [{}, { filter: { key_prefix: "k" } as never }, false],
     [{ from: "earliest" }, { from: "earliest" }, true],
     [{}, { filter: { keyPrefix: "k" } }, false],
     [{}, { filter: { key: undefined as never } }, false],

@@ -90,5 +90,5 @@ export function obstacleOf(
 }
 
 export function isInFilter(key: string, { filter }: LatestStoreOptions): boolean {
-  return key === (filter?.key ?? key) && key.startsWith(filter?.keyPrefix ?? filter?.key_prefix ?? "");
+  return key === (filter?.key ?? key) && key.startsWith(filter?.keyPrefix ?? "");
 }
