@@ -1,7 +1,8 @@
 import type { Cluster, ConnectOptions, GroupState, OnTable, TopicState } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
+import { firstObstacle, type Obstacle, signalReporter, STARTING } from "./freshness.ts";
 import { joinGroup } from "./group-subscription.ts";
-import { notifyAll } from "./notify-listeners.ts";
+import type { LiveSocket } from "./live-socket.ts";
 import { logProblem } from "./problem-error.ts";
 import { listOf, openRecordsClient, recordsHandler } from "./records-client.ts";
 import { wireFormat } from "./subscribe-options.ts";
@@ -31,7 +32,10 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
         {
           records: recordsHandler(onRecords, () => null),
           failed: onError,
-          ...definedFields({ gap: onGap, current: onCurrent && whenAllCurrent(listOf(topics), onCurrent) }),
+          ...definedFields({
+            gap: onGap,
+            obstacle: onCurrent && reportCurrent(usedSocket(), listOf(topics), onCurrent),
+          }),
           ...(onAssigned === undefined ? {} : { assigned: ({ partitions }) => onAssigned(partitions) }),
         },
       );
@@ -45,12 +49,13 @@ export function openCluster(address: string | undefined, connectOptions?: Connec
   };
 }
 
-function whenAllCurrent(topics: readonly string[], listener: (isCurrent: boolean) => void) {
-  const behind = new Set(topics);
-  return (topic: string, isCurrent: boolean) => {
-    const wasCurrent = behind.size === 0;
-    behind[isCurrent ? "delete" : "add"](topic);
-    if (wasCurrent !== (behind.size === 0)) notifyAll([!wasCurrent], listener);
+/** A member has no first load, so only the obstacles of its topics count. Losing the connection is one for each. */
+function reportCurrent(socket: LiveSocket, topics: readonly string[], onCurrent: (isCurrent: boolean) => void) {
+  const obstacles = new Map(topics.map((topic) => [topic, STARTING.obstacle]));
+  const report = signalReporter({ onCurrent });
+  return (topic: string, obstacle: Obstacle | null) => {
+    obstacles.set(topic, obstacle);
+    report({ connection: socket.pageStatus, status: "caught-up", obstacle: firstObstacle([...obstacles.values()]) });
   };
 }
 

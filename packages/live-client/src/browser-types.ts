@@ -336,7 +336,7 @@ export interface ConnectionStatus {
    * token; both are retried automatically.
    */
   readonly state: "connecting" | "live" | "waiting" | "refused" | "unauthorized" | "closed";
-  /** Why the last connection ended, or null if none has ended. */
+  /** Why the last connection ended. Null while it is `live`, and during the first attempt to connect. */
   readonly reason: string | null;
 }
 

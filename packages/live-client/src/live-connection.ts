@@ -17,6 +17,7 @@ import {
   type WelcomeFrame,
 } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
+import type { ConnectionStatus } from "./browser-types.ts";
 import { ConnectionAttempt } from "./connection-attempt.ts";
 import { TransitDelay } from "./lateness.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
@@ -106,6 +107,13 @@ export class LiveConnection {
     return this.#status;
   }
 
+  /** The status as `onStatus` of a page's client reports it. */
+  get pageStatus(): ConnectionStatus {
+    const { state, reason, isUnauthorized } = this.#status;
+    if (isUnauthorized && (state === "waiting" || state === "connecting")) return { state: "unauthorized", reason };
+    return { state: state === "idle" ? "connecting" : state === "stopped" ? "closed" : state, reason };
+  }
+
   /** Whether `welcome` has arrived, so that frames can be sent. */
   get isWelcomed(): boolean {
     return this.#attempt?.welcome !== undefined;
@@ -164,8 +172,9 @@ export class LiveConnection {
   /** Replaces the connection at once, unless it is not started. */
   reconnect(): void {
     if (this.#status.state === "idle" || this.#status.state === "stopped") return;
-    if (this.isWelcomed) this.#choice.keep(this.#status.transport);
-    this.#connect();
+    if (!this.isWelcomed) return this.#connect();
+    this.#choice.keep(this.#status.transport);
+    this.#connect("the client has replaced the connection");
   }
 
   /** Closes the connection without reconnecting, until `start` is called. */
@@ -207,7 +216,7 @@ export class LiveConnection {
     }
   };
 
-  #connect(): void {
+  #connect(reason = this.#status.reason): void {
     const { tokens, transport: requested = "auto" } = this.#options;
     const gateway = this.#gateways[this.#status.attempt % this.#gateways.length] ?? "";
     const transport = requested === "auto" ? this.#choice.next(this.#backoff.attempt) : requested;
@@ -229,7 +238,7 @@ export class LiveConnection {
       const opened = (this.#options.open ?? TRANSPORTS)[transport](gateway, events, token, this.#options.faults);
       attempt.opened(opened, token, (openMs) => this.#check(attempt, openMs));
     };
-    this.#enter({ state: "connecting", gateway, transport, broker: null }, attempt);
+    this.#enter({ state: "connecting", gateway, transport, reason, broker: null }, attempt);
     if (tokens === undefined) open();
     else if (isCurrent())
       tokens.get().then(open, (error: Error) => events.closed(CLOSE_UNAUTHENTICATED, error.message));

@@ -1,5 +1,5 @@
 import type { Cursor, DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, SerdeParameters } from "@vitrine/api";
-import type { StaleReason } from "./browser-types.ts";
+import type { Obstacle } from "./freshness.ts";
 import type { TailRecord } from "./tail-record.ts";
 import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
@@ -118,7 +118,7 @@ export interface GroupRequest extends Pick<
 
 export type PartitionsOfTopics = Readonly<Record<string, readonly number[]>>;
 
-export interface GroupHandlers extends Pick<RecordsHandlers, "gap" | "caughtUp" | "current" | "failed"> {
+export interface GroupHandlers extends Pick<RecordsHandlers, "gap" | "caughtUp" | "obstacle" | "failed"> {
   /** The batch is acknowledged only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
   /** Receives the full current assignment. */
@@ -174,8 +174,8 @@ export interface RecordsHandlers {
   records(batch: RecordsEvent): void | Promise<void>;
   gap?(gap: RecordsGap): unknown;
   caughtUp?(topic: string): unknown;
-  /** Whether the topic is current (PC16), and if not, why. A value may be repeated. */
-  current?(topic: string, isCurrent: boolean, reason: StaleReason | null): void;
+  /** Why the topic is not fresh, or null if it is (FR5). A value may be repeated. */
+  obstacle?(topic: string, obstacle: Obstacle | null): void;
   /**
    * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
    * `withEarlier` the topics whose log starts before them.

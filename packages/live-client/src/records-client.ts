@@ -2,7 +2,6 @@
 import { httpProblem, type Problem } from "@vitrine/api";
 import { baseUrlOf, checkAbsolute } from "./base-url.ts";
 import type {
-  ConnectionStatus,
   ConnectOptions,
   ConsumerRecord,
   Gap,
@@ -22,10 +21,11 @@ import {
   WITH_SCHEMA,
 } from "./client-activity.ts";
 import { definedFields } from "./defined-fields.ts";
+import { signalReporter, STARTING } from "./freshness.ts";
 import { readHistory, readLatest } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { LiveSocket } from "./live-socket.ts";
-import type { LiveStatus, RecordsEvent } from "./live-types.ts";
+import type { RecordsEvent } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
 import { logProblem, type ProblemError, unhandledGap } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
@@ -100,7 +100,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
   socket.onStatus(({ state, isUnauthorized }) => {
     if (isUnauthorized || state === "refused") scopeChanged("narrowed");
     failIfRefused();
-    for (const subscription of subscriptions) subscription.reportCurrent();
+    for (const subscription of subscriptions) subscription.reportFreshness();
   });
   const renewToken = async () => {
     const renewed = tokens?.renew(true);
@@ -136,14 +136,14 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
     const failAtGap = (gap: Gap): void => {
       if (gap.reason !== "granted") subscription.fail(unhandledGap(gap));
     };
-    const { partitions, onStart, onCaughtUp, onCurrent, onGap = failAtGap, onReset, onError = logProblem } = options;
+    const { partitions, onStart, onCaughtUp, onGap = failAtGap, onReset, onError = logProblem } = options;
     const observer = (options as { readonly [OBSERVER]?: Observer })[OBSERVER];
     const from = wireFrom(topics, options);
     const request = {
       topics,
       from,
       isForPage: true as const,
-      wantsProgress: Boolean(onCurrent ?? options.onStaleReason),
+      wantsProgress: Boolean(options.onCurrent ?? options.onStaleReason),
       ...definedFields({ partitions, filter: wireFilter(options), valueFormat: wireFormat(options) }),
     };
     // A store has checked its own.
@@ -152,8 +152,8 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
       observer,
-      ...definedFields({ started: onStart, caughtUp: onCaughtUp, current: onCurrent, gap: onGap, reset: onReset }),
-      staleReason: options.onStaleReason,
+      ...definedFields({ started: onStart, caughtUp: onCaughtUp, gap: onGap, reset: onReset }),
+      freshness: signalReporter(options),
       released: () => producer.wake(),
       closed() {
         subscriptions.delete(subscription);
@@ -177,7 +177,11 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       } catch (error) {
         const { problem } = error as Partial<ProblemError>;
         if (problem === undefined) throw error;
-        queueMicrotask(() => isClosed || (options.onError ?? logProblem)(problem));
+        queueMicrotask(() => {
+          if (isClosed) return;
+          signalReporter(options)({ ...STARTING, status: "error" });
+          (options.onError ?? logProblem)(problem);
+        });
       }
       return {
         pause: () => subscription?.setPaused(true),
@@ -207,8 +211,8 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
       return renewToken();
     },
     onStatus(listener) {
-      listener(statusOf(usedSocket().status));
-      return socket.onStatus((status) => listener(statusOf(status)));
+      listener(usedSocket().pageStatus);
+      return socket.onStatus(() => listener(socket.pageStatus));
     },
     close() {
       tabs?.close();
@@ -255,9 +259,4 @@ export function recordsHandler<Value>(
     const parsed = records.map((record) => consumerRecordOf(topic, partition, record) as ConsumerRecord<Value>);
     return onRecords(parsed, { cursor: cursorAfter(batch) });
   };
-}
-
-function statusOf({ state, reason, isUnauthorized }: LiveStatus): ConnectionStatus {
-  if (isUnauthorized && (state === "waiting" || state === "connecting")) return { state: "unauthorized", reason };
-  return { state: state === "idle" ? "connecting" : state === "stopped" ? "closed" : state, reason };
 }

@@ -16,7 +16,7 @@ test.for([
     const freshness = Object.assign(new TopicFreshness(), { hasCaughtUp });
     const report = (nowMs: number) => {
       freshness.onBehind("lagging", nowMs);
-      return freshness.staleReason(false);
+      return freshness.obstacle(false);
     };
     report(0);
     freshness.onResume();
@@ -25,11 +25,11 @@ test.for([
     const outdated = freshness.onSent();
     freshness.onBehind("transaction", 20_000);
     outdated();
-    expect(freshness.staleReason(true)).toBe("transaction");
+    expect(freshness.obstacle(true)).toBe("transaction");
     freshness.onSent()();
-    expect([freshness.staleReason(false), freshness.staleReason(true)]).toEqual([before, "lagging"]);
+    expect([freshness.obstacle(false), freshness.obstacle(true)]).toEqual([before, "lagging"]);
     freshness.isUnavailable = true;
-    expect(freshness.staleReason(true)).toBe("unavailable");
+    expect(freshness.obstacle(true)).toBe("unavailable");
   },
 );
 

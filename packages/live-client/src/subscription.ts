@@ -8,8 +8,8 @@ import {
   type Problem,
   type SubId,
 } from "@vitrine/api";
-import type { StaleReason } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
+import type { Obstacle } from "./freshness.ts";
 import { Lateness } from "./lateness.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { GroupRequest, RecordsGap, RecordsHandlers, RecordsRequest } from "./live-types.ts";
@@ -99,7 +99,7 @@ export abstract class Subscription<
     const freshness = this.#freshnessOf(topic);
     this.queue.add(() => {
       freshness.hasCaughtUp = true;
-      this.#reportCurrent(topic);
+      this.#report(topic);
     });
   }
 
@@ -112,10 +112,10 @@ export abstract class Subscription<
     const freshness = this.#freshnessOf(topic);
     if (behind === null) {
       this.queue.add(freshness.onSent());
-      this.queue.add(() => this.#reportCurrent(topic));
+      this.queue.add(() => this.#report(topic));
     } else {
       freshness.onBehind(behind, performance.now());
-      if (freshness.behind) this.#reportCurrent(topic);
+      if (freshness.behind) this.#report(topic);
     }
   }
 
@@ -135,7 +135,7 @@ export abstract class Subscription<
   interrupt(topics: Iterable<string>): void {
     for (const topic of topics) {
       this.#freshness.delete(topic);
-      this.#reportCurrent(topic);
+      this.#report(topic);
     }
   }
 
@@ -154,23 +154,22 @@ export abstract class Subscription<
   #sampleQueue(waitedMs: number): void {
     const wasLate = this.#queueDelay.isLate;
     this.#queueDelay.sample(waitedMs, performance.now());
-    if (this.#queueDelay.isLate !== wasLate) for (const topic of this.request.topics) this.#reportCurrent(topic);
+    if (this.#queueDelay.isLate !== wasLate) for (const topic of this.request.topics) this.#report(topic);
   }
 
-  #staleReason(topic: string): StaleReason | null {
+  #obstacleOf(topic: string): Obstacle | null {
     const isLate = this.#queueDelay.isLate || this.channel.isLate?.() === true;
-    return this.#freshnessOf(topic).staleReason(isLate && this.request.wantsProgress === true);
+    return this.#freshnessOf(topic).obstacle(isLate && this.request.wantsProgress === true);
   }
 
   /** Only being current waits for the records that came before it. */
   #reportInOrder(topic: string): void {
-    if (this.#staleReason(topic) === null) this.queue.add(() => this.#reportCurrent(topic));
-    else this.#reportCurrent(topic);
+    if (this.#obstacleOf(topic) === null) this.queue.add(() => this.#report(topic));
+    else this.#report(topic);
   }
 
-  #reportCurrent(topic: string): void {
-    const reason = this.#staleReason(topic);
-    this.handlers.current?.(topic, reason === null, reason);
+  #report(topic: string): void {
+    this.handlers.obstacle?.(topic, this.#obstacleOf(topic));
   }
 
   cursors(positions = this.processed): ReadonlyMap<string, string> {

@@ -1,5 +1,5 @@
 /** Decides whether a subscription is current in one topic (FR5 to FR8). It does no I/O, and reads no clock. */
-import type { StaleReason } from "./browser-types.ts";
+import type { Obstacle } from "./freshness.ts";
 
 /**
  * The server reports a backlog each second, also one that a resume or a burst has just left and that is gone in a
@@ -42,7 +42,7 @@ export class TopicFreshness {
   }
 
   /** `isLate`: messages are late on the connection, or in the subscription's queue. */
-  staleReason(isLate: boolean): StaleReason | null {
+  obstacle(isLate: boolean): Obstacle | null {
     if (this.isUnavailable) return "unavailable";
     return this.behind ?? (isLate ? "lagging" : this.hasCaughtUp ? null : "loading");
   }

@@ -3,9 +3,10 @@
  * recreated topic once it appears, from its beginning or its last cursor. The other topics continue meanwhile.
  */
 import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/api";
-import type { StaleReason, Start } from "./browser-types.ts";
+import type { Start } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
 import { hasGainedKeys, type Observer } from "./client-activity.ts";
+import { firstObstacle, type Freshness, type Obstacle, STARTING } from "./freshness.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { KeyIds, RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -16,14 +17,12 @@ import { watchRows } from "./watch-rows.ts";
 const RETRY_MS = 1_000;
 /** The server sends a clock frame every second. */
 const FIRST_CLOCK_MS = 4_000;
-/** Of the reasons of several topics, the first in this list is reported. */
-const REASON_ORDER = ["unavailable", "transaction", "lagging", "loading"] as const;
 
 type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
-interface Handlers extends Omit<RecordsHandlers, "opened" | "current"> {
-  readonly current?: (isCurrent: boolean) => void;
-  readonly staleReason: ((reason: StaleReason | null) => void) | undefined;
+interface Handlers extends Omit<RecordsHandlers, "opened" | "obstacle"> {
+  /** Gets each state, in order with the records. A state may be repeated. */
+  freshness(state: Freshness): void;
   started?(start: Start): void;
   reset?(): void;
   readonly observer: Observer | undefined;
@@ -38,7 +37,9 @@ interface TopicState {
   /** Where it starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
   resumeAt?: string | undefined;
   /** What its reader last reported. */
-  staleReason: StaleReason | null;
+  obstacle: Obstacle | null;
+  /** The `caughtUp` handler has been called for it, or is about to be. */
+  hasCaughtUp?: boolean;
   /** It is waiting because it does not exist, and not after a transient error. */
   isMissing?: boolean;
   /** Its first cursor, and the keys that the token could read when the server last confirmed it. */
@@ -62,7 +63,6 @@ export class WaitingSubscription {
   /** Incremented by a restart and by `close`, so that work from before is dropped. */
   #run = 0;
   #isPaused = false;
-  #reported: StaleReason | null = "loading";
   #hasRenewed = false;
   #openedMs = 0;
 
@@ -96,9 +96,8 @@ export class WaitingSubscription {
   restart(isSameUser: boolean): void {
     if (isSameUser && this.#request.filter?.key !== undefined) return;
     this.#stop();
-    this.#notify(() => this.#report("loading"));
-    this.#notify(() => this.#handlers.reset?.());
     this.#start();
+    this.#notify(() => this.#handlers.reset?.());
   }
 
   close(): void {
@@ -108,45 +107,37 @@ export class WaitingSubscription {
 
   fail(problem: Problem): void {
     this.close();
-    this.#report("error");
+    this.#handlers.freshness({ ...STARTING, status: "error" });
     this.#handlers.failed?.(problem);
   }
 
   /** Call it when the connection's state changes, which a topic that is waiting does not notice (PC16). */
-  reportCurrent(): void {
-    const { isWelcomed, contactMs, status } = this.#socket;
-    this.#isListStale ||= !isWelcomed;
-    const reasons = Array.from(this.#topics, ([name, topic]) => this.#staleReasonOf(name, topic));
-    const ofTopics = REASON_ORDER.find((one) => reasons.includes(one)) ?? null;
-    // The first attempt to connect is part of loading.
-    const reason = isWelcomed ? ofTopics : contactMs > 0 || status.attempt > 0 ? "disconnected" : "loading";
-    if (this.#handlers.current || this.#handlers.staleReason) this.#notify(() => this.#report(reason));
+  reportFreshness(): void {
+    this.#isListStale ||= !this.#socket.isWelcomed;
+    const state: Freshness = {
+      connection: this.#socket.pageStatus,
+      status: [...this.#topics.values()].every(({ hasCaughtUp }) => hasCaughtUp) ? "caught-up" : "loading",
+      obstacle: firstObstacle(Array.from(this.#topics, ([name, topic]) => this.#obstacleOf(name, topic))),
+    };
+    if (this.#request.wantsProgress) this.#notify(() => this.#handlers.freshness(state));
   }
 
-  #staleReasonOf(name: string, { reader, isMissing, staleReason }: TopicState): StaleReason | null {
-    if (reader !== "waiting") return staleReason;
+  #obstacleOf(name: string, { reader, isMissing, obstacle }: TopicState): Obstacle | null {
+    if (reader !== "waiting") return obstacle;
     if (!isMissing || this.#isListStale) return "unavailable";
     return this.#existing.includes(name) ? "loading" : null;
   }
 
-  #report(reason: StaleReason | null): void {
-    const before = this.#reported;
-    if (reason === before) return;
-    this.#reported = reason;
-    const { staleReason, current } = this.#handlers;
-    const hasFlipped = reason === null || before === null;
-    notifyAll([() => staleReason?.(reason), () => hasFlipped && current?.(reason === null)], (call) => call());
-  }
-
-  #setStaleReason(topics: readonly string[], reason: StaleReason | null): void {
-    for (const topic of topics) this.#topics.get(topic)!.staleReason = reason;
-    this.reportCurrent();
+  #setObstacle(topics: readonly string[], obstacle: Obstacle | null): void {
+    for (const topic of topics) this.#topics.get(topic)!.obstacle = obstacle;
+    this.reportFreshness();
   }
 
   #start(): void {
     this.#hasRenewed = false;
-    for (const topic of this.#request.topics) this.#topics.set(topic, { reader: "idle", staleReason: "loading" });
+    for (const topic of this.#request.topics) this.#topics.set(topic, { reader: "idle", obstacle: "loading" });
     this.#open([...this.#topics.keys()]);
+    this.reportFreshness();
   }
 
   #stop(): void {
@@ -193,9 +184,10 @@ export class WaitingSubscription {
         gap: (lost) => this.#inTurn(() => gap?.(lost)),
         caughtUp: (topic) => {
           this.#hasRenewed = false;
+          this.#topics.get(topic)!.hasCaughtUp = true;
           return this.#inTurn(() => caughtUp?.(topic));
         },
-        current: (topic, _isCurrent, reason) => this.#setStaleReason([topic], reason),
+        obstacle: (topic, obstacle) => this.#setObstacle([topic], obstacle),
         logStart: (partition, offset) => observer && this.#notify(() => observer.logStart?.(partition, offset)),
         expired: () => observer && this.#notify(() => observer.expired?.()),
         opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
@@ -241,7 +233,7 @@ export class WaitingSubscription {
     handle.close();
     this.#move(topics, "idle");
     const isMissing = problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && problem["partition"] === undefined;
-    this.#setStaleReason(topics, "loading");
+    this.#setObstacle(topics, "loading");
     if (problem.status === 403 && this.#socket.canRenew && !this.#hasRenewed) {
       const run = this.#run;
       this.#hasRenewed = true;
@@ -259,11 +251,12 @@ export class WaitingSubscription {
       state.resumeAt = "earliest";
       this.#handlers.released();
       // A topic that does not exist has no records to wait for.
+      state.hasCaughtUp = true;
       this.#notify(() => this.#handlers.caughtUp?.(missing));
     }
     for (const topic of topics) this.#topics.get(topic)!.isMissing = isMissing;
     this.#stopWatching ??= this.#watchTopics();
-    this.reportCurrent();
+    this.reportFreshness();
     this.#retryExisting(this.#existing);
   }
 
@@ -274,7 +267,7 @@ export class WaitingSubscription {
     const setStale = (isStale: boolean) => {
       if (isStale === this.#isListStale) return;
       this.#isListStale = isStale;
-      this.reportCurrent();
+      this.reportFreshness();
     };
     // An outage can also hold back the request for the list, and then no clock frame reports it.
     const silence = setTimeout(setStale, FIRST_CLOCK_MS, true);
@@ -292,7 +285,7 @@ export class WaitingSubscription {
   #retryExisting(names: readonly string[]): void {
     const hasChanged = this.#request.topics.some((topic) => names.includes(topic) !== this.#existing.includes(topic));
     this.#existing = names;
-    if (hasChanged) this.reportCurrent();
+    if (hasChanged) this.reportFreshness();
     const isWaiting = (topic: string) => this.#topics.get(topic)?.reader === "waiting";
     const retry = () => {
       this.#timer = undefined;

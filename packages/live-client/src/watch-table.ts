@@ -1,11 +1,11 @@
 /** Follows a SQL table on the client's connection, and decides whether its rows are current (PC20). */
 import { type ClientFrame, httpProblem, type Problem, type SubId } from "@vitrine/api";
-import type { OnTable, StaleReason, TableState, WatchTableOptions } from "./browser-types.ts";
+import type { OnTable, TableState, WatchTableOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
+import { type Freshness, type Obstacle, signalReporter, signalsOf, STARTING } from "./freshness.ts";
 import { memberSlices } from "./json-slices.ts";
 import type { SubscriptionFrame } from "./live-connection.ts";
 import type { LiveSocket } from "./live-socket.ts";
-import type { LiveStatus } from "./live-types.ts";
 import { logProblem } from "./problem-error.ts";
 import { Subscription, type SubscriptionChannel } from "./subscription.ts";
 import { type Changes, type Columns, type TableRow, TableRows } from "./table-rows.ts";
@@ -19,13 +19,12 @@ interface Stale {
 }
 
 /** Why the server's rows are not current. */
-interface Obstacle {
-  readonly reason: StaleReason;
+interface Cause {
+  readonly obstacle: Obstacle;
   readonly error: Problem | null;
 }
 
-const LOADING: Obstacle = { reason: "loading", error: null };
-const DISCONNECTED: Obstacle = { reason: "disconnected", error: null };
+const LOADING: Cause = { obstacle: "loading", error: null };
 
 /** Reports to the handlers of one `watchTable` call, whose subscription is replaced when the user changes. */
 export class TableWatch {
@@ -34,8 +33,11 @@ export class TableWatch {
   readonly #listener: OnTable<TableRow>;
   readonly #options: WatchTableOptions;
   readonly #stopStatus: () => void;
+  readonly #reportSignals: (freshness: Freshness) => void;
   #subscription: TableSubscription;
-  #reported: TableState = { status: "loading", isCurrent: false, staleReason: "loading", error: null };
+  #status: TableState["status"] = "loading";
+  #cause: Cause | null = LOADING;
+  #reported: TableState = { ...signalsOf(STARTING), error: null };
   #hasRows = false;
 
   constructor(socket: LiveSocket, name: string, listener: OnTable<TableRow>, options: WatchTableOptions) {
@@ -43,15 +45,11 @@ export class TableWatch {
     this.#name = name;
     this.#listener = listener;
     this.#options = options;
+    this.#reportSignals = signalReporter(options);
     this.#subscription = this.#subscribe();
-    const onStatus = ({ state, reason }: LiveStatus) => {
-      if (state === "stopped") {
-        this.#subscription.close();
-        options.onState?.({ ...this.#reported, isCurrent: false, staleReason: "inactive" });
-      } else if (state !== "live" && reason !== null) this.#subscription.onDisconnected();
-    };
-    this.#stopStatus = socket.onStatus(onStatus);
-    onStatus(socket.status);
+    this.#stopStatus = socket.onStatus(() => this.#onConnection());
+    if (socket.status.state === "stopped") this.#onConnection();
+    else this.#subscription.queue.add(() => this.#report());
   }
 
   /** The earlier user's rows must not stay on the page, and the new user may have the permission that it lacked. */
@@ -75,13 +73,13 @@ export class TableWatch {
 
   #subscribe(): TableSubscription {
     const failed = (error: Problem) => {
-      this.#setState("error", { reason: "error", error });
+      this.#setState("error", { ...LOADING, error });
       (this.#options.onError ?? logProblem)(error);
     };
-    const report: Report = (rows, obstacle) => {
-      if (rows !== null && (this.#hasRows || obstacle?.error?.["error_code"] !== NO_SUCH_TABLE))
+    const report: Report = (rows, cause) => {
+      if (rows !== null && (this.#hasRows || cause?.error?.["error_code"] !== NO_SUCH_TABLE))
         this.#show([...rows.entries.values()]);
-      this.#setState(this.#hasRows ? "caught-up" : "loading", obstacle);
+      this.#setState(this.#hasRows ? "caught-up" : "loading", cause);
     };
     return this.#socket.addReader((channel) => new TableSubscription(this.#name, { report, failed }, channel));
   }
@@ -94,18 +92,34 @@ export class TableWatch {
     );
   }
 
-  #setState(status: TableState["status"], obstacle: Obstacle | null): void {
-    const before = this.#reported;
-    const [isCurrent, staleReason, error] = [obstacle === null, obstacle?.reason ?? null, obstacle?.error ?? null];
-    if (before.status === status && before.staleReason === staleReason && before.error === error) return;
-    this.#reported = { status, isCurrent, staleReason, error };
-    this.#options.onState?.(this.#reported);
-    if (before.isCurrent !== isCurrent) this.#options.onCurrent?.(isCurrent);
+  #onConnection(): void {
+    const { state } = this.#socket.status;
+    if (state === "stopped") this.#subscription.close();
+    else if (state !== "live" && this.#status !== "error") {
+      this.#subscription.onDisconnected();
+      this.#cause = LOADING;
+    }
+    this.#report();
+  }
+
+  #setState(status: TableState["status"], cause: Cause | null): void {
+    [this.#status, this.#cause] = [status, cause];
+    this.#report();
+  }
+
+  #report(): void {
+    const { obstacle = null, error = null } = this.#cause ?? {};
+    const freshness = { connection: this.#socket.pageStatus, status: this.#status, obstacle };
+    const [before, now] = [this.#reported, { ...signalsOf(freshness), error }];
+    if (before.status === now.status && before.staleReason === now.staleReason && before.error === error) return;
+    this.#reported = now;
+    this.#options.onState?.(now);
+    this.#reportSignals(freshness);
   }
 }
 
 /** `rows` is null if they have not changed, or are only a part of a snapshot. */
-type Report = (rows: TableRows | null, obstacle: Obstacle | null) => void;
+type Report = (rows: TableRows | null, cause: Cause | null) => void;
 
 class TableSubscription extends Subscription {
   readonly afterFailure = "the table is no longer watched";
@@ -117,7 +131,7 @@ class TableSubscription extends Subscription {
   /** `#rows` is a whole table. */
   #isComplete = false;
   #isChanged = true;
-  #obstacle: Obstacle | null = LOADING;
+  #cause: Cause | null = LOADING;
   #isReportDue = false;
 
   constructor(
@@ -132,8 +146,6 @@ class TableSubscription extends Subscription {
 
   subFrame(id: SubId): ClientFrame {
     this.id = id;
-    // Over SSE, a subscription that is current is repeated whenever another one starts.
-    if (this.#obstacle === DISCONNECTED) this.#change(LOADING);
     return { t: "sub", id, table: this.#name, ...definedFields({ cursor: this.#cursor }) };
   }
 
@@ -145,12 +157,12 @@ class TableSubscription extends Subscription {
     else if (event === "rows") {
       this.#rows.apply(this.#columns, data as Changes, memberSlices(text, 0).get("data")!);
       this.#isChanged = true;
-      this.#change(this.#obstacle);
+      this.#change(this.#cause);
     } else if (event === "caught-up") {
       const { stale } = data as { readonly stale?: Stale };
       this.#isComplete = true;
-      this.#change(stale ? obstacleOf(stale) : null);
-    } else if (event === "stale") this.#change(obstacleOf(data as Stale));
+      this.#change(stale ? causeOf(stale) : null);
+    } else if (event === "stale") this.#change(causeOf(data as Stale));
     else if (event === "reset") {
       this.#discardRows({ isComplete: false });
       this.#change(LOADING);
@@ -162,7 +174,7 @@ class TableSubscription extends Subscription {
         this.#discardRows({ isComplete: true });
         this.#cursor = undefined;
       }
-      this.#change({ reason: isMissing ? "loading" : "unavailable", error });
+      this.#change({ obstacle: isMissing ? "loading" : "unavailable", error });
     }
   }
 
@@ -172,11 +184,11 @@ class TableSubscription extends Subscription {
   }
 
   onDisconnected(): void {
-    this.#change(DISCONNECTED);
+    this.#change(LOADING);
   }
 
   override onLateness(): void {
-    this.#change(this.#obstacle);
+    this.#change(this.#cause);
   }
 
   #discardRows({ isComplete }: { readonly isComplete: boolean }): void {
@@ -184,8 +196,8 @@ class TableSubscription extends Subscription {
   }
 
   /** One report covers all frames that have arrived, so that a slow listener does not fall ever further behind. */
-  #change(obstacle: Obstacle | null): void {
-    this.#obstacle = obstacle;
+  #change(cause: Cause | null): void {
+    this.#cause = cause;
     if (this.#isReportDue) return;
     this.#isReportDue = true;
     setTimeout(() => {
@@ -193,15 +205,15 @@ class TableSubscription extends Subscription {
       this.queue.add(() => {
         const isDue = this.#isComplete && this.#isChanged;
         // The first snapshot of a table that was missing is a change, even if it is empty.
-        if (isDue) this.#isChanged = this.#obstacle?.error?.["error_code"] === NO_SUCH_TABLE;
-        const lagging = this.channel.isLate?.() === true ? ({ reason: "lagging", error: null } as const) : null;
-        this.#report(isDue ? this.#rows : null, this.#obstacle ?? lagging);
+        if (isDue) this.#isChanged = this.#cause?.error?.["error_code"] === NO_SUCH_TABLE;
+        const lagging = this.channel.isLate?.() === true ? ({ obstacle: "lagging", error: null } as const) : null;
+        this.#report(isDue ? this.#rows : null, this.#cause ?? lagging);
       });
     });
   }
 }
 
-function obstacleOf({ message: detail, since }: Stale): Obstacle {
+function causeOf({ message: detail, since }: Stale): Cause {
   const error = httpProblem({ status: 0, slug: "stale-table", title: "Stale table", detail, retriable: true });
-  return { reason: since === undefined ? "unavailable" : "query", error };
+  return { obstacle: since === undefined ? "unavailable" : "query", error };
 }

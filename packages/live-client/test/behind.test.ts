@@ -115,10 +115,10 @@ test.each([
 
 async function startSse() {
   const [live, reasons] = [new LiveSocket({ gateways: [URL_A], transport: "sse" }), [] as unknown[]];
-  const current = (_topic: string, _isCurrent: boolean, reason: unknown) => {
+  const obstacle = (_topic: string, reason: unknown) => {
     if (reasons.at(-1) !== reason) reasons.push(reason);
   };
-  const handle = live.records({ topics: ["a"], wantsProgress: true }, { records() {}, current });
+  const handle = live.records({ topics: ["a"], wantsProgress: true }, { records() {}, obstacle });
   const repeat = async (...frames: object[]) => {
     handle.resume();
     await tick(30);

@@ -78,7 +78,10 @@ test("a member that is rejected during an outage joins again, and is current wit
 
 test("a repeated SSE request interrupts only if it hangs, and ends an earlier unavailability (PC16)", async () => {
   const [live, calls] = [new LiveSocket({ gateways: [URL_A], transport: "sse" }), [] as boolean[]];
-  const handle = live.records({ topics: ["a"] }, { records() {}, current: (_topic, value) => calls.push(value) });
+  const handle = live.records(
+    { topics: ["a"] },
+    { records() {}, obstacle: (_topic, value) => calls.push(value === null) },
+  );
   const repeat = async (...frames: object[]) => {
     handle.resume();
     await tick(30);

@@ -171,7 +171,7 @@ class Connection {
             batch.bytes,
           ),
         caughtUp: () => listener.caughtUp(),
-        current: (_topic, isCurrent) => listener.current(isCurrent),
+        obstacle: (_topic, obstacle) => listener.current(obstacle === null),
         gap: (gap) => listener.gap(gap),
         opened: () => listener.opened(),
         failed: (problem) => {

@@ -3,6 +3,7 @@
  * stores that select the same keys, and its writes are in the topic's `TopicWrites`.
  */
 import type { Problem, RecordsClient } from "../browser-types.ts";
+import { signalsOf } from "../freshness.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { logProblem } from "../problem-error.ts";
 import { withMatchingInitial } from "../snapshot-scope.ts";
@@ -91,7 +92,8 @@ export class LatestStore<Value> implements Store<Latest<Value>> {
     if (source === this.#last?.source) return this.#last.snapshot;
     const { entry, ...state } = source;
     const status = state.status === "caught-up" && this.#statusWhileJoining;
-    if (status) Object.assign(state, { status, isCurrent: false, staleReason: state.staleReason ?? "loading" });
+    const { freshness } = this.#selection;
+    if (status) Object.assign(state, signalsOf({ ...freshness, status, obstacle: freshness.obstacle ?? "loading" }));
     const functions = { ...this.functions, entry };
     const snapshot = { values: this.#selection.values(this.#options.copy), ...state, ...functions } as Latest<Value>;
     for (const name of Object.keys(functions)) Object.defineProperty(snapshot, name, { enumerable: false });

@@ -16,11 +16,11 @@ import type {
 } from "../browser-types.ts";
 import { activityOf, type ClientActivity, hasGainedKeys, OBSERVER, type Observer } from "../client-activity.ts";
 import { definedFields } from "../defined-fields.ts";
+import { type Freshness, obstacleIn, signalsOf, STARTING } from "../freshness.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { isDate } from "../platform.ts";
 import { logProblem } from "../problem-error.ts";
 import { type StoreSubscription, subscribeShared } from "./shared-subscription.ts";
-import { type StaleFacts, staleReasonOf } from "./stale-reason.ts";
 import type { Initial, LatestStoreOptions, Store, SubscriptionState } from "./store-types.ts";
 
 const LOADING = { status: "loading", gap: null, error: null } as const;
@@ -33,7 +33,6 @@ export abstract class RecordStore<Value, View extends object> {
   readonly client: RecordsClient;
   /** By topic: the position after the records in the store. */
   readonly cursors = new Map<string, string>();
-  connection: ConnectionStatus["state"] = "connecting";
   /** By topic: the key limits under which the records were read. */
   readonly keyIds = new Map<string, readonly string[] | undefined>();
   readonly topics: readonly string[];
@@ -42,8 +41,8 @@ export abstract class RecordStore<Value, View extends object> {
   /** `initial`, until its keys have been compared with those of the token. */
   #unverified: Initial<Value> | undefined;
   #retried: Problem | undefined;
-  #state: SubscriptionState = { ...LOADING, isCurrent: false, staleReason: "loading" };
-  #facts: Omit<StaleFacts, "connection" | "status"> = { listeners: "new", hasLostConnection: false, reader: "loading" };
+  #freshness = STARTING;
+  #state: SubscriptionState = { ...signalsOf(STARTING), gap: null, error: null };
   #snapshot: (View & SubscriptionState) | undefined;
   /** Those that the store has acted on. */
   #changes: ClientActivity["changes"];
@@ -72,6 +71,14 @@ export abstract class RecordStore<Value, View extends object> {
   get selection(): Pick<SubscribeOptions, "filter" | "partitions"> {
     const { filter, partitions } = this.#options;
     return definedFields({ filter, partitions });
+  }
+
+  get freshness(): Freshness {
+    return this.#freshness;
+  }
+
+  get connection(): ConnectionStatus["state"] {
+    return this.#freshness.connection.state;
   }
 
   get state(): SubscriptionState {
@@ -112,25 +119,21 @@ export abstract class RecordStore<Value, View extends object> {
     },
   };
 
-  /**
-   * Listeners are called later, so that they cannot end the subscription in the middle of a change. `isCurrent` and
-   * `staleReason` are always derived here.
-   */
-  update(change?: Partial<SubscriptionState>): void {
-    const staleReason = this.#staleReason(change?.status);
-    this.#state = { ...this.#state, ...change, isCurrent: staleReason === null, staleReason };
+  /** Listeners are called later, so that they cannot end the subscription in the middle of a change. */
+  update({
+    status = this.#freshness.status,
+    ...change
+  }: Partial<Pick<SubscriptionState, "status" | "gap" | "error">> = {}): void {
+    this.#freshness = { ...this.#freshness, status };
+    this.#state = { ...this.#state, ...change, ...signalsOf(this.#freshness) };
     this.#snapshot = undefined;
     if (this.#notification === "none") queueMicrotask(() => this.#notify());
     this.#notification = "due";
   }
 
-  #staleReason(status = this.#state.status) {
-    return staleReasonOf({ ...this.#facts, connection: this.connection, status });
-  }
-
-  #learn(facts: Partial<StaleFacts>): void {
-    this.#facts = { ...this.#facts, ...facts };
-    if (this.#staleReason() !== this.#state.staleReason) this.update();
+  #learn(facts: Partial<Omit<Freshness, "status">>): void {
+    this.#freshness = { ...this.#freshness, ...facts };
+    if (signalsOf(this.#freshness).staleReason !== this.#state.staleReason) this.update();
   }
 
   notifyNow(): void {
@@ -181,9 +184,7 @@ export abstract class RecordStore<Value, View extends object> {
           if (loading.delete(topic) && loading.size === 0)
             this.update({ status: "caught-up", ...(this.#state.error === this.#retried && { error: null }) });
         },
-        onStaleReason: (reader) => this.#learn({ reader }),
-        // An application's substitute for the client may call only this.
-        onCurrent: (isCurrent) => this.#learn({ reader: isCurrent ? null : (this.#facts.reader ?? "loading") }),
+        onStaleReason: (reason) => this.#learn({ obstacle: obstacleIn(reason) }),
         onReset: () => this.#restart(),
         onGap: (gap) => this.#report(gap),
         onError: (error) => this.#fail(error),
@@ -193,7 +194,7 @@ export abstract class RecordStore<Value, View extends object> {
     signal.addEventListener("abort", () => {
       subscription.close();
       this.subscription = undefined;
-      this.#learn({ reader: "loading" });
+      this.#learn({ obstacle: "loading" });
     });
     this.#startProbes(observer, signal);
   }
@@ -209,7 +210,7 @@ export abstract class RecordStore<Value, View extends object> {
     this.keyIds.clear();
     this.#unverified = undefined;
     this.clear();
-    this.#facts = { ...this.#facts, reader: "loading" };
+    this.#freshness = { ...this.#freshness, obstacle: "loading" };
     this.update(LOADING);
   }
 
@@ -279,7 +280,7 @@ export abstract class RecordStore<Value, View extends object> {
     try {
       this.open();
       this.#stopWatching = this.client.onStatus((status) => this.#onConnection(status));
-      this.#learn({ listeners: "present" });
+      this.#learn({ isAbandoned: false });
     } catch (error) {
       // On a server, a client with a relative URL throws.
       this.#run.abort();
@@ -289,7 +290,7 @@ export abstract class RecordStore<Value, View extends object> {
 
   #suspend(): void {
     this.#stopWatching();
-    this.#learn({ listeners: "left" });
+    this.#learn({ isAbandoned: true });
     this.onInterrupted?.();
     this.#run.abort();
   }
@@ -304,14 +305,12 @@ export abstract class RecordStore<Value, View extends object> {
     this.open();
   }
 
-  #onConnection({ state, reason }: ConnectionStatus): void {
+  #onConnection(connection: ConnectionStatus): void {
+    const { state, reason } = connection;
     const hasLostToken = state === "unauthorized" && this.connection !== state;
     const wasLive = this.connection === "live";
     const { status, error } = this.#state;
-    this.connection = state;
-    this.#learn({
-      hasLostConnection: state === "connecting" ? wasLive || this.#facts.hasLostConnection : state !== "live",
-    });
+    this.#learn({ connection });
     if (state === "closed") this.#run.abort();
     else if (this.dropIfOtherUser()) this.open();
     else if (hasLostToken) this.#reread();

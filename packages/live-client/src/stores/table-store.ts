@@ -1,16 +1,11 @@
 /** The rows of a SQL table as a store, with the health signals of every other store. */
 import type { Cluster } from "../browser-types.ts";
+import { signalsOf, STARTING } from "../freshness.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import type { Store, Table } from "./store-types.ts";
 
-const EMPTY: Table<never> = {
-  rows: [],
-  texts: [],
-  status: "loading",
-  isCurrent: false,
-  staleReason: "loading",
-  error: null,
-};
+const LOADING = { ...signalsOf(STARTING), error: null };
+const EMPTY: Table<never> = { rows: [], texts: [], ...LOADING };
 
 /** Watches the table while the store has a listener. It waits for a table that does not exist yet. */
 export function tableStore<Row = Record<string, unknown>>(cluster: Cluster, name: string): Store<Table<Row>> {
@@ -32,7 +27,7 @@ export function tableStore<Row = Record<string, unknown>>(cluster: Cluster, name
     getSnapshot: () => snapshot,
     subscribe(listener) {
       if (stop === undefined) {
-        if (snapshot !== EMPTY) snapshot = { ...snapshot, status: "loading", staleReason: "loading", error: null };
+        if (snapshot !== EMPTY) snapshot = { ...snapshot, ...LOADING };
         stop = cluster.watchTable<Row>(name, (rows, texts) => change({ rows, texts }), { onState: change });
       }
       const entry = { listener };
@@ -42,7 +37,7 @@ export function tableStore<Row = Record<string, unknown>>(cluster: Cluster, name
         if (!listeners.delete(entry) || listeners.size > 0) return;
         stop?.();
         stop = undefined;
-        snapshot = { ...snapshot, isCurrent: false, staleReason: "inactive" };
+        snapshot = { ...snapshot, ...signalsOf({ ...STARTING, status: snapshot.status, isAbandoned: true }) };
       };
     },
   };
