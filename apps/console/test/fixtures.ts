@@ -215,6 +215,7 @@ export function problem(
     next_step: `Repair ${name}.`,
     symptoms: [],
     symptoms_omitted: 0,
+    commands: [],
     ...fields,
   };
 }

@@ -37,7 +37,7 @@ describe.each([
     const limited = (await site.page(() => ({ topics: [topic], keys: ["a/1", "a/2"] }), network)).client;
     for (const [client, filter, expected] of [
       [all, { filter: { key: "a/1" } }, range(0, 30).map((half) => 2 * half)],
-      [all, { filter: { key_prefix: "a/" } }, range(0, 60)],
+      [all, { filter: { keyPrefix: "a/" } }, range(0, 60)],
       [limited, {}, range(0, 60)],
     ] as const) {
       const { seen, onRecords, options } = collector();

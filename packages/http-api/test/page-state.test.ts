@@ -51,7 +51,7 @@ test.each([0, 1, 2, 3, 4, 5])("calls that continue each other select the same ke
         { offset: "-9" },
       ] as const;
       const results = [
-        ...(await read(all, { filter: { [name]: key } })),
+        ...(await read(all, { filter: name === "key" ? { key } : { keyPrefix: key } })),
         ...(await Promise.all(forms.map((form) => get("records", { ...query, ...form })))),
         await get("latest", query),
         await get("records/read", query, { cursor }),

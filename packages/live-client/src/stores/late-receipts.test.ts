@@ -28,7 +28,7 @@ async function open() {
     topic.log = topic.log.map(() => undefined);
     for (const { options } of readers) {
       const observer = Reflect.get(options, OBSERVER) as Observer;
-      observer.logStart(0, topic.log.length);
+      observer.logStart!(0, topic.log.length);
       observer.expired!();
     }
     await tick(250);

@@ -226,7 +226,7 @@ describe("the writes of a key (SO5)", () => {
     expect([outcome, all.getSnapshot().entry("k")]).toMatchObject([{ value: undefined }, { value: "new" }]);
     const { options } = page.readers.find((reader) => !reader.options.filter)!;
     const observer = Reflect.get(options, OBSERVER) as Observer;
-    observer.logStart(0, 2);
+    observer.logStart!(0, 2);
     observer.expired!();
     await tick(250);
     expect(all.getSnapshot().values.size).toBe(0);

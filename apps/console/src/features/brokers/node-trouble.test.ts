@@ -9,7 +9,7 @@ function listOf(...problems: Pick<ClusterProblem, "resource" | "severity" | "tit
   return {
     status: "warning",
     omitted: 0,
-    problems: problems.map((problem) => ({ ...rest, ...problem, symptoms: [], symptoms_omitted: 0 })),
+    problems: problems.map((problem) => ({ ...rest, ...problem, symptoms: [], symptoms_omitted: 0, commands: [] })),
   };
 }
 

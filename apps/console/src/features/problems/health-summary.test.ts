@@ -9,7 +9,7 @@ const empty: ProblemList = { status: "ok", problems: [], omitted: 0 };
 function problem(severity: ProblemSeverity, symptoms: ClusterProblem[] = []): ClusterProblem {
   const texts = { id: severity, title: "", evidence: [], next_step: "" };
   const resource = { type: "group", name: "billing" } as const;
-  return { ...texts, kind: "records-lost", severity, resource, since: 0, symptoms, symptoms_omitted: 0 };
+  return { ...texts, kind: "records-lost", severity, resource, since: 0, symptoms, symptoms_omitted: 0, commands: [] };
 }
 
 const listOf = (one: ClusterProblem): ProblemList => ({ status: one.severity, problems: [one], omitted: 0 });
