@@ -1,4 +1,6 @@
 /** Admin operations on a real cluster, through kafkajs where it supports them and through raw requests otherwise. */
+import { randomUUID } from "node:crypto";
+import type { WouldChangeConfig } from "@vitrine/api";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import {
   ApiKey,
@@ -11,6 +13,7 @@ import kafkajs, { type Admin, type LogEntry } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { createTopic, describeTopic } from "../../fixtures/cluster/topics.ts";
+import { callJson } from "../../fixtures/http/json-call.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
 
 const { ConfigResourceTypes, Kafka, logLevel } = kafkajs;
@@ -49,6 +52,32 @@ async function set(type: number, name: string, configs: Readonly<Record<string, 
   const reply = await wire.request(ApiKey.IncrementalAlterConfigs, 1, request);
   expect(reply.responses).toEqual([expect.objectContaining({ errorCode: 0 })]);
 }
+
+test.each([
+  ["delete", { "cleanup.policy": "compact" }, 3],
+  ["delete", { "cleanup.policy": "delete, compact" }, 3],
+  ["delete", { "min.compaction.lag.ms": 0 }, 0],
+  ["compact", { "min.compaction.lag.ms": 0 }, 3],
+  ["compact", { "min.compaction.lag.ms": null }, 3],
+  ["compact", { "min.compaction.lag.ms": 7_200_000 }, 0],
+  ["compact", { "delete.retention.ms": 1 }, 3],
+  ["compact", { "cleanup.policy": "compact,delete" }, 0],
+  ["compact", { "cleanup.policy": null, "delete.retention.ms": 1 }, 0],
+])("with the policy %s, %j may delete %i records, which max_records must cover", async (policy, change, records) => {
+  const path = `/topics/cleaned-${randomUUID()}`;
+  await callJson(cluster, "PUT", path, { config: { "cleanup.policy": policy, "min.compaction.lag.ms": "3600000" } });
+  await callJson(
+    cluster,
+    "POST",
+    `${path}/records`,
+    [1, 2, 3].map((value) => ({ key: "k", value })),
+  );
+  const patch = (query: string) => callJson<WouldChangeConfig>(cluster, "PATCH", `${path}/config?${query}`, change);
+  const { status, body } = await patch("dry_run=1");
+  expect([status, body.would_delete?.records ?? 0]).toEqual([200, records]);
+  if (records > 0) expect((await patch(`max_records=${records - 1}`)).status).toBe(412);
+  expect((await patch(`max_records=${records}`)).status).toBe(200);
+});
 
 test("a throttled reassignment under load loses nothing, reports progress, and removes the old replica", async () => {
   await createTopic(cluster, "moved", { assignments: { 0: [1, 2] } });

@@ -1,5 +1,5 @@
 /** `vitrine topics alter`. */
-import type { ConfigEntry, TopicDetail, WouldChangeConfig } from "@vitrine/api";
+import type { ConfigEntry, TopicDetail, WouldChangeConfig, WouldDelete } from "@vitrine/api";
 import { counted, objectOf } from "@vitrine/core";
 import { type ClusterApi, topicPath } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
@@ -39,8 +39,13 @@ export async function alterTopic(api: ClusterApi, name: string, options: AlterOp
 
   const parts = Array.from(changes, ([key, value]) => (value === null ? `default ${key}` : `${key}=${value}`));
   if (options.partitions !== undefined) parts.unshift(counted(partitions, "partition"));
-  const deleted = loss ? ` Retention would delete up to ${counted(loss.records, "record")}.` : "";
-  const text = `Topic ${name} ${dryRun ? "would have" : "now has"} ${parts.join(", ")}.${deleted}`;
+  const text = `Topic ${name} ${dryRun ? "would have" : "now has"} ${parts.join(", ")}.${loss ? ` ${lossText(loss)}` : ""}`;
   await print(options, { name, partitions, config: json, dry_run: dryRun, would_delete: loss }, escapeText(text));
   if (partitions !== before && !options.json) warn("With more partitions, a key may map to another one than before.");
+}
+
+function lossText({ records, compactable, unavailable }: WouldDelete): string {
+  if (unavailable.length > 0)
+    return `This may delete records, which could not be counted in ${counted(unavailable.length, "partition")}.`;
+  return `${compactable === undefined ? "Retention" : "Compaction and retention"} would delete up to ${counted(records, "record")}.`;
 }

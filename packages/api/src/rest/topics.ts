@@ -39,10 +39,10 @@ export const PatchTopicBody = strictObject({ partitions: Type.Integer({ minimum:
 export const PatchConfigBody = Type.Record(Type.String(), Type.Union([SettingValue, Type.Null()]));
 export type PatchConfigBody = Static<typeof PatchConfigBody>;
 
-/** The records that new retention settings would delete immediately, as reported by the leaders. */
+/** The most records that new retention or compaction settings would delete, as reported by the leaders. */
 export const WouldDelete = Type.Object({
   records: Type.Integer(),
-  bytes: Type.Union([Type.Integer(), Type.Null()], { description: "null: a leader could not count the records" }),
+  bytes: Type.Union([Type.Integer(), Type.Null()], { description: "null: not counted" }),
   partitions: Type.Array(
     Type.Object({
       partition: PartitionSchema,
@@ -52,15 +52,22 @@ export const WouldDelete = Type.Object({
     }),
     { description: "partitions that would lose records" },
   ),
+  compactable: Type.Optional(Type.Integer({ description: "part of records" })),
   unavailable: Type.Array(PartitionSchema, { description: "partitions whose leaders did not report" }),
 });
 export type WouldDelete = Static<typeof WouldDelete>;
+
+/** A `WouldDelete`, and the offsets that its `compactable` counts. */
+export interface ConfigLoss {
+  readonly loss: WouldDelete;
+  readonly compactable: readonly { readonly partition: number; readonly start: number; readonly end: number }[];
+}
 
 /** Response of `PATCH /topics/{topic}/config?dry_run=1`. */
 export const WouldChangeConfig = Type.Object({
   topic: Type.String(),
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
-  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: retention is not changed" }),
+  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: the change deletes nothing" }),
   affected: Type.Optional(AffectedReaders),
   etag: Type.String(),
 });

@@ -38,8 +38,7 @@ const ConfigQuery = querySchema({
 });
 const PatchQuery = querySchema({
   dry_run: Type.Boolean({
-    description:
-      "validate without applying; for retention settings, also report what would be deleted and who reads it",
+    description: "validate without applying, and report what would be deleted and who reads it",
   }),
   ...MaxRecordsQuery,
 });
@@ -107,19 +106,19 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
       if (maxRecords !== undefined) {
         // The leaders cannot count for an invalid value.
         await alterTopicConfig(admin, topic.name, changes, true);
-        const loss = await wouldDelete(admin, topic, changes);
-        if (loss !== null) checkMaxRecords(topic.name, loss, maxRecords);
+        const found = await wouldDelete(admin, topic, changes);
+        if (found !== null) checkMaxRecords(topic.name, found.loss, maxRecords);
       }
       await alterTopicConfig(admin, topic.name, changes, validateOnly);
       if (validateOnly) {
-        const loss = await wouldDelete(admin, topic, changes);
+        const found = await wouldDelete(admin, topic, changes);
         return reply.send({
           topic: topic.name,
           would_change: Object.fromEntries(changes),
-          would_delete: loss,
+          would_delete: found?.loss ?? null,
           etag: configTag(topic),
-          ...(loss !== null &&
-            "live" in request && { affected: affectedReaders(await readFlow(request), topic.name, loss) }),
+          ...(found !== null &&
+            "live" in request && { affected: affectedReaders(await readFlow(request), topic.name, found) }),
         });
       }
       const rows = await withSideEffects("applied", configEntries(admin, { type: "topic", name: topic.name }));

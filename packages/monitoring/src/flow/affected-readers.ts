@@ -1,10 +1,10 @@
-import { type AffectedReaders, flowNodeId, type WouldDelete } from "@vitrine/api";
+import { type AffectedReaders, type ConfigLoss, flowNodeId } from "@vitrine/api";
 import { compareText, counted } from "@vitrine/core";
 import { buildGraph, findNode, type FlowInput } from "./build-graph.ts";
 import { gapsOf } from "./gaps.ts";
 
-/** The readers of a topic, and the unread records that each would lose to a retention change (FW14). */
-export function affectedReaders(input: FlowInput, topic: string, loss: WouldDelete): AffectedReaders {
+/** The readers of a topic, and the most unread records that each would lose to a config change (FW14). */
+export function affectedReaders(input: FlowInput, topic: string, { loss, compactable }: ConfigLoss): AffectedReaders {
   const graph = buildGraph(input, { internal: true, readers: true });
   /** Each reader's next offset in a partition. */
   const positions = new Map<string | undefined, (partition: number) => number | null | undefined>();
@@ -19,14 +19,18 @@ export function affectedReaders(input: FlowInput, topic: string, loss: WouldDele
     );
     if (!isStale) positions.set(flowNodeId("queue", detail.queue), (partition) => starts.get(partition));
   }
+  const ranges = loss.partitions
+    .map(({ partition, log_start: start, would_start: end }) => ({ partition, start, end }))
+    .concat(compactable);
   const lostBy = (id: string) => {
+    if (loss.unavailable.length > 0) return null;
     let lost = 0;
-    for (const { partition, log_start: logStart, would_start: newStart } of loss.partitions) {
+    for (const { partition, start, end } of ranges) {
       const position = positions.get(id)?.(partition) ?? null;
       if (position === null) return null;
-      lost += Math.max(0, newStart - Math.max(position, logStart));
+      lost += Math.max(0, end - Math.max(position, start));
     }
-    return lost === 0 && loss.unavailable.length > 0 ? null : lost;
+    return lost;
   };
   const topicId = flowNodeId("topic", topic);
   // An application restores from its changelog without a group.

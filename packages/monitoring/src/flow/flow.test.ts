@@ -189,11 +189,15 @@ test("FW12 FW13 each gap has its kind and reason", () => {
 test("FW14 each reader loses the offsets between its position and the new log start", () => {
   const partitions = [{ partition: 0, log_start: 75, would_start: 95, bytes: 1 }];
   const lost = (topic: string, unavailable: number[] = []) =>
-    affectedReaders(INPUT, topic, { records: 20, bytes: 1, partitions, unavailable }).readers.map(
-      (reader) => `${reader.name} ${reader.lost_records}`,
-    );
+    affectedReaders(INPUT, topic, {
+      loss: { records: 20, bytes: 1, partitions, unavailable },
+      compactable: [],
+    }).readers.map((reader) => `${reader.name} ${reader.lost_records}`);
   expect(lost("large")).toEqual(["billing 20", "mail 0"]);
-  expect(lost("large", [1])).toEqual(["billing 20", "mail null"]);
+  expect(lost("large", [1])).toEqual(["billing null", "mail null"]);
+  const compactable = [{ partition: 0, start: 75, end: 95 }];
+  const compacted = { loss: { records: 20, bytes: null, partitions: [], unavailable: [] }, compactable };
+  expect(affectedReaders(INPUT, "large", compacted).readers.map((reader) => reader.lost_records)).toEqual([20, 0]);
   expect(lost("orders")).toEqual(["Q 4", "sums null"]);
   expect(lost("sums-store-changelog")).toEqual(["sums null"]);
 });

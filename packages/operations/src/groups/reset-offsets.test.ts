@@ -146,9 +146,11 @@ test("a retention preview has the range that each partition would lose", async (
   const topic = admin.engine.topic("orders")!;
   expect(await wouldDelete(admin, topic, [["segment.ms", "1000"]])).toBeNull();
   // The records have old timestamps, but have only just arrived.
-  expect(await wouldDelete(admin, topic, [["retention.ms", "3600000"]])).toMatchObject({ records: 0, partitions: [] });
+  expect(await wouldDelete(admin, topic, [["retention.ms", "3600000"]])).toMatchObject({
+    loss: { records: 0, partitions: [] },
+  });
   await expect
-    .poll(() => wouldDelete(admin, topic, [["retention.ms", "1"]]))
+    .poll(async () => (await wouldDelete(admin, topic, [["retention.ms", "1"]]))?.loss)
     .toMatchObject({
       records: sum(orders.map(({ records }) => records.length)),
       partitions: orders.map((log) => ({ partition: log.partition, log_start: log.start, would_start: log.end })),

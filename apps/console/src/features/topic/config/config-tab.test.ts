@@ -30,7 +30,7 @@ const loss: Partial<WouldChangeConfig> = {
       { partition: 1, log_start: 10, would_start: 40, bytes: 400 },
       { partition: 3, log_start: 5, would_start: 45, bytes: 500 },
     ],
-    unavailable: [2],
+    unavailable: [],
   },
   affected: {
     readers: [
@@ -76,9 +76,7 @@ test("a shorter retention first shows what it deletes, in each partition and for
   await page.click("leading-retention.ms-edit");
   expect(page.disabledReason("config-save")).toBe("No changes to save.");
   await page.fill("config-value", "5 min");
-  expect(page.lines("retention-loss")[0]).toBe(
-    "Saving immediately deletes up to 70 records (900 B). The count excludes 1 unavailable partition.",
-  );
+  expect(page.lines("retention-loss")[0]).toBe("Saving immediately deletes up to 70 records (900 B).");
   expect(page.table("retention-loss").slice(1)).toEqual(["1 | 30 | 400 B | 40", "3 | 40 | 500 B | 45"]);
   expect(page.lines("affected").slice(1, 3)).toEqual([
     "Consumer group billing loses up to 12 unread records",
@@ -88,8 +86,27 @@ test("a shorter retention first shows what it deletes, in each partition and for
   const change = { "retention.ms": "300000" };
   expect(page.writes).toEqual([
     ["PATCH /topics/orders/config?dry_run=1", change],
-    ["PATCH /topics/orders/config", change],
+    ["PATCH /topics/orders/config?max_records=70", change],
   ]);
+});
+
+test.each([
+  [
+    { unavailable: [2] },
+    "Save, which may delete records",
+    /^This change may delete records\. They could not be counted in 1 partition\. The other partitions alone lose up to 70 records\.$/,
+  ],
+  [
+    { partitions: [], compactable: 70 },
+    "Save and delete up to 70 records",
+    /^Saving deletes up to 70 records\. Compaction keeps only the latest record of each key/,
+  ],
+])("a loss with %j is confirmed with %j", async (fields, button, note) => {
+  const page = await showConfig();
+  page.respond({ "PATCH /topics/orders/config?dry_run=1": { would_delete: { ...loss.would_delete, ...fields } } });
+  await page.click("leading-retention.ms-edit");
+  await page.fill("config-value", "5 min");
+  expect([page.text("config-save"), page.text("retention-loss")]).toEqual([button, expect.stringMatching(note)]);
 });
 
 test.each([
@@ -98,7 +115,7 @@ test.each([
 ])("the link ?%s proposes %j", async (query, change) => {
   const page = await showConfig(query);
   await page.click("config-save");
-  expect(page.writes.at(-1)).toEqual(["PATCH /topics/orders/config", change]);
+  expect(page.writes.at(-1)).toEqual(["PATCH /topics/orders/config?max_records=70", change]);
 });
 
 test("the compaction figures", async () => {

@@ -20,7 +20,7 @@ import { ShellCommands } from "../../../ui/shell-commands.tsx";
 import { RetentionReaders } from "../affected-resources.tsx";
 import { RetentionLossNote } from "./retention-loss.tsx";
 
-/** Changes or resets one setting, and previews the records that a shorter retention would delete. */
+/** Changes or resets one setting, and previews the records that retention or compaction would then delete. */
 export function EditConfigDialog({
   topic,
   context,
@@ -67,8 +67,9 @@ export function EditConfigDialog({
     onDone: onClose,
     refresh: ["topic", topic],
   });
-  const { would_delete: loss = null, affected, limit = null, records = 0 } = save.preview ?? {};
-  const lost = limit ?? records;
+  const { would_delete: loss = null, affected, limit = 0 } = save.preview ?? {};
+  const effect =
+    limit === null ? ", which may delete records" : limit > 0 ? ` and delete up to ${plural(limit, "record")}` : "";
   const rejection = !reset && statusOf(save.previewError) === 422 ? explain(save.previewError).text : null;
   const shown = (text: string | null) => (text ? readableSetting(name, text) || text : "none");
   const submitLabel = reset ? "Reset to default" : "Save";
@@ -79,9 +80,9 @@ export function EditConfigDialog({
       description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
       submit={{
-        children: lost > 0 ? `${submitLabel} and delete up to ${plural(lost, "record")}` : submitLabel,
+        children: submitLabel + effect,
         requires: onTopic("ALTER_CONFIGS", topic),
-        tone: lost > 0 ? "danger" : "primary",
+        tone: limit === 0 ? "primary" : "danger",
         disabledReason: noQuorum ?? obstacle ?? rejection,
         "data-testid": "config-save",
       }}

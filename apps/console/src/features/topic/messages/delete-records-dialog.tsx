@@ -72,7 +72,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           label="Partition"
           help={
             isAll
-              ? records !== null && `${plural(records, "offset")} in total`
+              ? records !== null && unavailable.length === 0 && `${plural(records, "offset")} in total`
               : log && `Start offset ${formatInteger(log.log_start)}, end offset ${formatInteger(log.end)}`
           }
           value={partition}

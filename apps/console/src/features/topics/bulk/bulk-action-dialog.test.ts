@@ -61,6 +61,7 @@ test("a setting sums the losses of all topics, and is blocked while one of them 
   });
   await page.fill("many-topics-value", "1 h");
   expect(page.disabledReason("many-topics-confirm")).toMatch(/^The change cannot be applied to all topics/);
+  expect([page.text("many-topics-confirm"), page.has("many-topics-loss")]).toEqual(["Change 3 topics", false]);
   page.respond({ "PATCH /topics/c/config?dry_run=1": loss(7) });
   await page.click("many-topics-reset");
   expect(page.text("many-topics-loss")).toMatch(/^Up to 12 records \(120 B\) /);

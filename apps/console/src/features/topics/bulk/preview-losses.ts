@@ -52,10 +52,11 @@ export async function previewLosses(
 /** The most that the topics lose together. A figure is null if it is unknown for any of them. */
 export function totalLoss(losses: Losses | undefined): { records: number | null; bytes: number | null } {
   const known = [...(losses?.values() ?? [])].filter((loss) => "limit" in loss);
+  if (known.length !== losses?.size) return { records: null, bytes: null };
   const sum = (figures: readonly (number | null)[]) =>
     figures.reduce((all, figure) => (all === null || figure === null ? null : all + figure), 0);
   return {
-    records: losses === undefined ? null : sum(known.map(({ limit }) => limit)),
-    bytes: losses === undefined ? null : sum(known.map(({ bytes }) => bytes)),
+    records: sum(known.map(({ limit }) => limit)),
+    bytes: sum(known.map(({ bytes }) => bytes)),
   };
 }
