@@ -44,6 +44,8 @@ export interface ActionStatus {
   /** The server rejected the last run, because the preview no longer held. */
   readonly isOutdated: boolean;
   readonly previewError: unknown;
+  /** How often the preview's ETag has changed, so that it may describe another resource of the same name. */
+  readonly changeCount: number;
   /** With `showsErrorInline`, the error of the last run, unless it belongs to a field. Otherwise null. */
   readonly error: unknown;
 }
@@ -125,6 +127,7 @@ export function useAction<Result, Preview = undefined, Input = void>(
     blockedReason: isPending ? "The request is in progress." : preview.blockedReason,
     preview: preview.data,
     previewError: preview.error,
+    changeCount: preview.changeCount,
     isOutdated: last.isOutdated === true,
     result: last.result,
     error: last.error ?? null,

@@ -3,6 +3,7 @@ import { useState } from "react";
 import type { ActionStatus } from "../rest/use-action.ts";
 import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
+import { Notice } from "./notice.tsx";
 import { ShellCommands } from "./shell-commands.tsx";
 
 interface TypedConfirmDialogProps {
@@ -31,7 +32,7 @@ interface TypedConfirmDialogProps {
 /** Confirms an irreversible action: the user must type the resource's name. */
 export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
   const { name, noun, title, description, confirm, blocked = null, action, command, testId, children, onClose } = props;
-  const [typed, setTyped] = useState("");
+  const { typed, setTyped, notice } = useTypedConfirmation(action, `The ${noun}`);
   const reason = blocked ?? (typed.trim() === name ? null : `Type the name of the ${noun} first.`);
   return (
     <FormDialog
@@ -43,6 +44,7 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       action={action}
       onSubmit={action.run}
     >
+      {notice}
       {children}
       <InputField
         label={`Type ${name} to confirm`}
@@ -54,4 +56,23 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       <ShellCommands curl={command} kafka={props.kafka} />
     </FormDialog>
   );
+}
+
+/**
+ * What the user has typed to confirm. The request carries the latest preview's ETag, so the server cannot tell that the
+ * user meant an earlier resource of that name. A new ETag therefore clears the text, and `notice` says why.
+ */
+export function useTypedConfirmation({ changeCount }: ActionStatus, subject: string) {
+  const [input, setInput] = useState({ text: "", changeCount });
+  if (input.changeCount !== changeCount) setInput({ text: "", changeCount });
+  return {
+    typed: input.text,
+    setTyped: (text: string) => setInput({ text, changeCount }),
+    notice: changeCount > 0 && (
+      <Notice tone="warn" testId="action-replaced">
+        {subject} was recreated or changed after you opened this dialog. Check the new preview, and type the
+        confirmation again.
+      </Notice>
+    ),
+  };
 }

@@ -15,7 +15,7 @@ import {
   topicsView,
   topicView,
 } from "../../../test/fixtures.ts";
-import { type Setup, show, showHook } from "../../../test/page.ts";
+import { failure, type Setup, show, showHook } from "../../../test/page.ts";
 import { TopicUsers } from "./affected-resources.tsx";
 import { TopicPage } from "./topic-page.tsx";
 import { useHasAdvanced } from "./use-has-advanced.ts";
@@ -135,6 +135,28 @@ test("the dialogs change this topic, and a topic that stays absent is reported",
   expect(page.has("no-topic")).toBe(false);
   await page.pass(2_500);
   expect(page.has("no-topic")).toBe(true);
+});
+
+test.each([
+  ["with another ETag", [{ etag: '"e2"' }], true],
+  ["after it was missing", [failure(404, "no such topic"), {}], true],
+  ["with another ETag, after a failure", [failure(503, "no leader"), { etag: '"e2"' }], true],
+  ["after a failure", [failure(503, "no leader"), {}], false],
+  ["with more records", [{ records: 9 }], false],
+])("a preview %s clears the typed name: %j", async (_, responses, isCleared) => {
+  const request = "DELETE /topics/orders?dry_run=1";
+  const preview = { etag: '"e1"', records: 5, partitions: [{}], unavailable: [] };
+  const page = await showTopic({}, { http: { [request]: preview } });
+  await page.click("delete-topic");
+  await page.fill("delete-topic-typed", "orders");
+  for (const one of responses) await page.poll({ [request]: typeof one === "function" ? one : { ...preview, ...one } });
+  expect([page.value("delete-topic-typed"), page.has("action-replaced")]).toEqual([
+    isCleared ? "" : "orders",
+    isCleared,
+  ]);
+  expect(page.disabledReason("delete-topic-confirm")).toBe(isCleared ? "Type the name of the topic first." : null);
+  await page.fill("delete-topic-typed", "orders");
+  expect(page.disabledReason("delete-topic-confirm")).toBeNull();
 });
 
 test("a deletion affects writers, readers and everything downstream; emptying affects only readers", async () => {

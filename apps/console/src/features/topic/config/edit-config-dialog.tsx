@@ -94,6 +94,11 @@ export function EditConfigDialog({
           Another user has changed this setting from {shown(opened)} to {shown(entry.value)}.
         </Notice>
       )}
+      {entry.value === opened && save.changeCount > 0 && !save.isPending && (
+        <Notice tone="warn" testId="action-replaced">
+          The topic was recreated, or another of its settings was changed, after you opened this dialog.
+        </Notice>
+      )}
       {reset ? (
         <p className="text-sm text-ink-2">
           The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default

@@ -11,6 +11,7 @@ import { Button } from "../../../ui/button.tsx";
 import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
+import { useTypedConfirmation } from "../../../ui/typed-confirm-dialog.tsx";
 import { TopicUsers } from "../../topic/affected-resources.tsx";
 import { ActionForm, blankDraft, draftError, actionOf } from "./action-form.tsx";
 import { deletionIn, type Losses, previewLosses, totalLoss } from "./preview-losses.ts";
@@ -38,7 +39,6 @@ export function BulkActionDialog({
 }) {
   const servers = useBootstrapServers();
   const [draft, setDraft] = useState(() => blankDraft(kind, opened));
-  const [typed, setTyped] = useState("");
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map());
   const [startedTopics, setStartedTopics] = useState<readonly TopicFields[] | null>(null);
   const rows = useRows("topics");
@@ -55,6 +55,7 @@ export function BulkActionDialog({
     preview: {
       key: action === null ? null : [action, names],
       read: (signal, previous) => previewLosses(action!, names, signal, previous),
+      etags: (losses) => names.map((name) => deletionIn(losses, name)?.etag),
       intervalMs: startedTopics === null ? PREVIEW_MS : Infinity,
     },
     request: async (http, confirmed) => {
@@ -77,6 +78,7 @@ export function BulkActionDialog({
     done: () => null,
     refresh: ["topic"],
   });
+  const { typed, setTyped, notice } = useTypedConfirmation(bulk, "A topic");
   const phase = bulk.isPending ? "running" : bulk.result === undefined ? "confirming" : "over";
   const losses = bulk.result ?? bulk.preview;
   const lost = totalLoss(losses);
@@ -144,6 +146,7 @@ export function BulkActionDialog({
       }
     >
       <form id="many-topics-form" onSubmit={submit} className="flex flex-col gap-4">
+        {phase === "confirming" && losesData && notice}
         {phase === "confirming" && <ActionForm draft={draft} onChange={setDraft} />}
         <TopicList topics={topics} action={action} outcomes={outcomes} losses={losses} />
         {phase === "confirming" && losesData && (
