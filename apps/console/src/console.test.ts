@@ -41,7 +41,7 @@ describe("the create topic form", () => {
     [{ name: "x".repeat(250) }, "name", "longest allowed is 249"],
     [{ name: "x", replication: "4" }, "replication", "the number of brokers (3)"],
     [{ name: "x", partitions: "0" }, "partitions", "from 1"],
-    [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "always be rejected"],
+    [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "caps this at the replication factor"],
     [{ name: "x", retention: "soon" }, "retention", "duration"],
   ] as const)("%j has an error in %s", (change, field, message) =>
     expect(checkNewTopic({ ...blankTopic, ...change }, known)[field]).toContain(message),

@@ -8,7 +8,11 @@ test.each([
   ["retention.ms", "-1", "Records are retained without a time limit."],
   ["retention.bytes", "1000000000", "Each partition retains its newest 1.0 GB; older records are deleted."],
   ["min.insync.replicas", "2", "Writes with acks=all are rejected unless at least 2 of 3 replicas are in sync."],
-  ["min.insync.replicas", "4", "Exceeds the replication factor of 3: writes with acks=all are always rejected."],
+  [
+    "min.insync.replicas",
+    "4",
+    "The broker caps this at the replication factor of 3. Writes with acks=all are rejected unless at least 3 of 3 replicas are in sync.",
+  ],
   ["compression.type", "zstd", "Records are stored with zstd, regardless of the producer's codec."],
 ])("%s %s: %s", (name, value, description) => expect(commonSetting(name)!.describe(value, topic)).toBe(description));
 

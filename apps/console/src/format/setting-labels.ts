@@ -65,10 +65,10 @@ export const commonSettings: readonly CommonSetting[] = [
     label: "Min in-sync replicas",
     example: "2",
     describe: (value, { rf }) => {
-      const of = rf === null ? plural(Number(value), "replica") : `${value} of ${plural(rf, "replica")}`;
-      if (rf !== null && Number(value) > rf)
-        return `Exceeds the replication factor of ${rf}: writes with acks=all are always rejected.`;
-      return `Writes with acks=all are rejected unless at least ${of} ${value === "1" ? "is" : "are"} in sync.`;
+      const required = Math.min(Number(value), rf ?? Infinity);
+      const of = rf === null ? plural(required, "replica") : `${required} of ${plural(rf, "replica")}`;
+      const cap = required < Number(value) ? `The broker caps this at the replication factor of ${rf}. ` : "";
+      return `${cap}Writes with acks=all are rejected unless at least ${of} ${required === 1 ? "is" : "are"} in sync.`;
     },
   },
   {

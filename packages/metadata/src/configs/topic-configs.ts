@@ -221,7 +221,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     brokerDefault: "min.insync.replicas",
     doc:
       "Minimum number of in-sync replicas, including the leader, that must have a record before it is " +
-      "committed. With fewer, acks=all writes are rejected.",
+      "committed. With fewer, acks=all writes are rejected. Capped at the replication factor.",
   },
   {
     name: "preallocate",

@@ -41,7 +41,7 @@ export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: 
   if (form.minIsr !== "" && !isIntegerBetween(form.minIsr, 1, 32_767))
     errors.minIsr = "Enter an integer of at least 1.";
   else if (form.minIsr !== "" && form.replication !== "" && Number(form.minIsr) > Number(form.replication))
-    errors.minIsr = "Exceeds the replication factor: writes with acks=all would always be rejected.";
+    errors.minIsr = `Enter at most ${form.replication}: the broker caps this at the replication factor.`;
   if (form.retention !== "" && parseDuration(form.retention) === null)
     errors.retention = `${durationError(form.retention)} For no limit, enter forever.`;
   if (form.maxMessage !== "" && parseSize(form.maxMessage) === null)
