@@ -1,5 +1,5 @@
 import { httpProblem } from "@vitrine/api";
-import { HttpClient } from "@vitrine/live-client";
+import { type CallOptions, HttpClient, ProblemError } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
 import { pointInTimeStore, historicalReason } from "../live/point-in-time.ts";
 import { root } from "../url/root.ts";
@@ -7,12 +7,26 @@ import type { ReadClient } from "./read-client.ts";
 
 /** Longer than the server's default timeout of 30 s, so that the server's error arrives first. */
 const timeoutMs = 40_000;
+const NO_RESPONSE = "The server is unreachable, or the connection was closed";
+
+/** A dry run has the method of the change that it previews, but cannot have changed anything when it fails. */
+class ReadingClient extends HttpClient {
+  override async text(method: string, path: string, options?: CallOptions): Promise<string> {
+    try {
+      return await super.text(method, path, options);
+    } catch (error) {
+      if (!(error instanceof ProblemError) || method === "GET") throw error;
+      const { status, detail } = error.problem;
+      throw new ProblemError({ ...error.problem, detail: status === 0 ? NO_RESPONSE : detail, side_effects: "none" });
+    }
+  }
+}
 
 /** A REST client for the page's origin, authenticated by the session cookie. It ignores historical views. */
-export const liveHttp: ReadClient = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
+export const liveHttp: ReadClient = new ReadingClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });
 
 /** The REST client for pages. In a historical view, it reads at that time and rejects dry runs. */
-export const http: ReadClient = new HttpClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
+export const http: ReadClient = new ReadingClient({ baseUrl: root, timeoutMs, fetch: fetchAtPointInTime });
 
 /** Only for `useAction`, which hands it to an action's request. One that has started continues in a historical view. */
 export const actionHttp = new HttpClient({ baseUrl: root, timeoutMs, fetch: sessionFetch });

@@ -13,7 +13,11 @@ export function ActionNotices({ action }: { action: ActionStatus }) {
           </Notice>
         </div>
       )}
-      <FormError error={action.error ?? action.previewError} />
+      {action.error === null ? (
+        <FormError error={action.previewError} lead="The preview failed" />
+      ) : (
+        <FormError error={action.error} />
+      )}
     </>
   );
 }

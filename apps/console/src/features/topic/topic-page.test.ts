@@ -159,6 +159,19 @@ test.each([
   expect(page.disabledReason("delete-topic-confirm")).toBeNull();
 });
 
+test.each([
+  [() => Promise.reject(new TypeError("offline")), "The server is unreachable, or the connection was closed."],
+  [
+    async () =>
+      Response.json({ ...(await failure(504, "timed out")().json()), side_effects: "possible" }, { status: 504 }),
+    "timed out.",
+  ],
+])("a failed preview does not say that the topic may have been deleted (%#)", async (response, text) => {
+  const page = await showTopic({}, { http: { "DELETE /topics/orders?dry_run=1": response } });
+  await page.click("delete-topic");
+  expect(page.text("form-error")).toBe(`The preview failed: ${text}`);
+});
+
 test("a deletion affects writers, readers and everything downstream; emptying affects only readers", async () => {
   const flow = flowGraph([
     ["producer:shop", "topic:orders", 1],
