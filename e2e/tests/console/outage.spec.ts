@@ -40,8 +40,8 @@ const TEXTS: Readonly<Record<string, RegExp>> = {
   "/streams": /Streams/,
   "/streams/$application": /totals/,
   "/sql": /Persistent queries/,
-  "/schemas": /Create schema/,
-  "/schemas/$subject": /orders-value/,
+  "/schemas": /Schema Registry (has not responded during this outage|is not responding)|orders-value/,
+  "/schemas/$subject": /Schema Registry (has not responded during this outage|is not responding)|Latest ID/,
   "/clients": /Inject a fault/,
   "/brokers": /No controller quorum/,
   "/brokers/$broker": /Critical ?: Broker 1 has no controller quorum/,
@@ -60,6 +60,16 @@ const OTHER_VIEWS: Readonly<Record<string, RegExp>> = {
   "/topics/orders?tab=messages": /Partition 1 has no leader and cannot be read/,
   "/topics/orders?tab=groups": /billing Empty/,
   "/?view=map&as=table": /orders-1/,
+  "/topics/orders?tab=config": /Common settings/,
+};
+
+/** The buttons of each view that would wait for the quorum. */
+const DISABLED: Readonly<Record<string, readonly string[]>> = {
+  "/topics": ["create-topic"],
+  "/topics/orders?tab=config": ["leading-retention.ms-edit", "leading-cleanup.policy-edit"],
+  "/queues": ["create-queue"],
+  "/connectors": ["create-connector"],
+  "/schemas": ["schema-create", "schema-default-compatibility"],
 };
 
 /**
@@ -98,6 +108,9 @@ test("every route shows the outage of two of three brokers, also on a phone, unt
       await expect.poll(() => readText(page)).toMatch(text);
       expect(await readText(page)).not.toMatch(CONTRADICTION);
       await expect(main.locator("[data-level=ok]")).toHaveCount(0);
+      for (const button of DISABLED[route] ?? [])
+        await expect(page.getByTestId(button)).toHaveAttribute("aria-description", /^No controller quorum/);
+      if (route.startsWith("/schemas")) await expect(main).not.toContainText("Loading");
       await expect(banner).toHaveText(BANNER);
       await page.setViewportSize({ width: PHONE_PX, height: 740 });
       await expect(banner).toBeInViewport({ ratio: 1 });

@@ -127,9 +127,9 @@ export function useOutage(): Outage | null {
   );
 }
 
-/** The `disabledReason` of an action that changes metadata or leaders; null while there is a quorum. */
+/** The `disabledReason` of an action that changes metadata, leaders or a service; null while there is a quorum. */
 export function useQuorumReason(): string | null {
   // Not `useOutage`, which would render every guarded button with each figure of a node.
   const isLost = useStore(liveStore, ({ views }) => isQuorumLost(views.get("cluster")?.info as ClusterInfo | null));
-  return isLost ? "No controller quorum: this cannot work until a majority is back." : null;
+  return isLost ? "No controller quorum: this is unavailable until a majority is back." : null;
 }

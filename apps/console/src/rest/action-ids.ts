@@ -74,3 +74,8 @@ export type SecurityActionId =
 
 /** The lab, and the controls of the partition view. */
 export type PracticeActionId = "lab.run" | "lab.stop" | "practice.write" | "practice.flow" | "practice.compact";
+
+/** The actions that would hang, and take effect when the quorum returns. Their buttons have `needsQuorum`. */
+export function needsQuorum(id: ActionId): boolean {
+  return /^(topic\.(?!delete-records)|connector\.(?!resend)|queue\.(?!redrive)|schema\.|query\.|user\.|acl\.)/.test(id);
+}

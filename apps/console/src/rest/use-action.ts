@@ -4,9 +4,10 @@ import { ownValue } from "@vitrine/core";
 import { type HttpClient, ProblemError } from "@vitrine/live-client";
 import { useRef, useState } from "react";
 import { toast } from "sonner";
+import { useQuorumReason } from "../live/outage.ts";
 import { pointInTimeStore } from "../live/point-in-time.ts";
 import { ignoreRepeats, isRepeatedClick } from "../ui/repeated-input.ts";
-import type { ActionId } from "./action-ids.ts";
+import { type ActionId, needsQuorum } from "./action-ids.ts";
 import { actionHttp, IN_THE_PAST } from "./http.ts";
 import { explain, fieldErrors } from "./problem-error.ts";
 import { statusOf } from "./use-polled.ts";
@@ -39,7 +40,7 @@ export interface ActionOptions<Result, Preview, Input> {
 /** What a dialog shows of its action. */
 export interface ActionStatus {
   readonly isPending: boolean;
-  /** Why it cannot run now: it is in progress, or its preview is missing. */
+  /** Why it cannot run now: it is in progress, the quorum is lost, or its preview is missing. */
   readonly blockedReason: string | null;
   /** The server rejected the last run, because the preview no longer held. */
   readonly isOutdated: boolean;
@@ -81,6 +82,8 @@ export function useAction<Result, Preview = undefined, Input = void>(
   const isRunning = useRef(false);
   const isPending = last.isPending === true;
   const preview = usePreview(options.id, options.preview, isPending);
+  const quorumReason = useQuorumReason();
+  const obstacle = (needsQuorum(options.id) ? quorumReason : null) ?? preview.blockedReason;
 
   const failed = async (error: unknown): Promise<Run<Result>> => {
     if (statusOf(error) === 412 && options.preview !== undefined) {
@@ -115,7 +118,7 @@ export function useAction<Result, Preview = undefined, Input = void>(
     }
   };
   const run = (input: Input): void => {
-    if (isRunning.current || preview.blockedReason !== null || isRepeatedClick()) return;
+    if (isRunning.current || obstacle !== null || isRepeatedClick()) return;
     isRunning.current = true;
     ignoreRepeats();
     setLast({ isPending: true });
@@ -124,7 +127,7 @@ export function useAction<Result, Preview = undefined, Input = void>(
   return {
     run,
     isPending,
-    blockedReason: isPending ? "The request is in progress." : preview.blockedReason,
+    blockedReason: isPending ? "The request is in progress." : obstacle,
     preview: preview.data,
     previewError: preview.error,
     changeCount: preview.changeCount,

@@ -3,6 +3,7 @@ import { type ButtonHTMLAttributes, type MouseEvent, type ReactNode, useId, useL
 import { type Requirement } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
+import { useQuorumReason } from "../live/outage.ts";
 import { useHistoricalReason } from "../live/point-in-time.ts";
 import { classNames } from "./class-names.ts";
 import { Hint } from "./hint.tsx";
@@ -22,6 +23,8 @@ export interface Guard {
   disabledReason?: string | null | undefined;
   /** It changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
   mutates?: boolean | undefined;
+  /** It changes metadata, or an internal topic that takes no writes once a majority is down. */
+  needsQuorum?: boolean | undefined;
   /** The permissions that the action needs. Without them, it is disabled and names the missing one. */
   requires?: Requirement | undefined;
 }
@@ -34,11 +37,22 @@ export interface ButtonProps extends Guard, Omit<ButtonHTMLAttributes<HTMLButton
 }
 
 /** Why an action is disabled, or null if it is available. */
-export function useDisabledReason({ disabledReason, mutates = false, requires }: Guard): string | null {
+export function useDisabledReason({
+  disabledReason,
+  mutates = false,
+  needsQuorum = false,
+  requires,
+}: Guard): string | null {
   const historicalReason = useHistoricalReason();
   const readOnlyReason = useReadOnlyReason();
+  const quorumReason = useQuorumReason();
   const denial = useDenial(requires);
-  const reason = (mutates ? (readOnlyReason ?? historicalReason) : null) ?? denial ?? disabledReason ?? "";
+  const reason =
+    (mutates ? (readOnlyReason ?? historicalReason) : null) ??
+    denial ??
+    (needsQuorum ? quorumReason : null) ??
+    disabledReason ??
+    "";
   return reason === "" ? null : reason;
 }
 
@@ -54,13 +68,14 @@ export function Button({
   icon,
   disabledReason: ownReason,
   mutates,
+  needsQuorum,
   requires,
   children,
   className,
   onClick,
   ...rest
 }: ButtonProps) {
-  const disabledReason = useDisabledReason({ disabledReason: ownReason, mutates, requires });
+  const disabledReason = useDisabledReason({ disabledReason: ownReason, mutates, needsQuorum, requires });
   const disabled = disabledReason !== null;
   // Adding or removing the tooltip replaces the element, which must not cost a keyboard user the focus.
   const id = useId();

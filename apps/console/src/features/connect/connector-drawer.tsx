@@ -2,6 +2,7 @@ import { upperFirst } from "@vitrine/core";
 import { type LucideIcon, Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { GroupLink } from "../../shell/links.tsx";
 import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -36,6 +37,7 @@ export function ConnectorDrawer({
       icon={<Icon aria-hidden size={14} />}
       onClick={() => setAction(name)}
       disabledReason={disabledReason}
+      needsQuorum
       data-testid={`connector-${name}`}
     >
       {upperFirst(name)}
@@ -57,7 +59,13 @@ export function ConnectorDrawer({
             : button("pause", Pause, connectorState === "FAILED" ? "The connector has failed. Restart it." : null)}
           {button("restart", RotateCw)}
           {button("stop", Square, connectorState === "STOPPED" ? "The connector is already stopped." : null)}
-          <Button mutates icon={<Pencil aria-hidden size={14} />} onClick={onEdit} data-testid="connector-edit">
+          <Button
+            mutates
+            icon={<Pencil aria-hidden size={14} />}
+            onClick={onEdit}
+            needsQuorum
+            data-testid="connector-edit"
+          >
             Edit
           </Button>
           <Button
@@ -65,6 +73,7 @@ export function ConnectorDrawer({
             aria-label="Delete"
             icon={<Trash2 aria-hidden size={14} />}
             onClick={() => setRemoving(true)}
+            needsQuorum
             data-testid="connector-delete"
           />
         </div>
@@ -81,6 +90,7 @@ export function ConnectorDrawer({
 
 function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
   const { tasks, connector: connectorStatus } = connector.status;
+  const hasQuorum = useQuorumReason() === null;
   const connectorError = firstLine(connectorStatus.trace);
   return (
     <section aria-labelledby="connector-tasks" className="flex flex-col gap-2">
@@ -93,7 +103,7 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
         {tasks.map((task) => {
           const progress = connector.progress.find((one) => one.task === task.id);
           const error = firstLine(task.trace) ?? progress?.last_error;
-          const lag = typeof progress?.lag === "number" ? `, lag ${formatInteger(progress.lag)}` : "";
+          const lag = hasQuorum && typeof progress?.lag === "number" ? `, lag ${formatInteger(progress.lag)}` : "";
           return (
             <li key={task.id} className="flex flex-col gap-1 py-2 text-sm" data-testid={`connector-task-${task.id}`}>
               <div className="flex flex-wrap items-center gap-x-3">

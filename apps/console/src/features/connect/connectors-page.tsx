@@ -8,6 +8,7 @@ import { useOutage } from "../../live/outage.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
 import { CreateButton } from "../../ui/button.tsx";
+import { ReportedFigure } from "../../ui/reported.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -38,11 +39,16 @@ function ManagedConnectors() {
   return (
     <Page
       title="Connectors"
-      meta={<span data-testid="connector-count">{summary(rows)}</span>}
+      meta={
+        <span data-testid="connector-count">
+          {rows === undefined && (hasOutage || connectors.errorUpdateCount > 0) ? "Unavailable" : summary(rows)}
+        </span>
+      }
       actions={
         <CreateButton
           onClick={() => setEdited("new")}
           disabledReason={rows === undefined ? "Kafka Connect has not responded yet." : null}
+          needsQuorum
           data-testid="create-connector"
         >
           Create connector
@@ -128,7 +134,11 @@ const columns: readonly Column<ConnectorRow>[] = [
     min: 76,
     align: "end",
     priority: 2,
-    cell: ({ running, tasks }) => <span className="num">{`${running} of ${tasks}`}</span>,
+    cell: ({ running, tasks }) => (
+      <span className="num">
+        <ReportedFigure>{`${running} of ${tasks}`}</ReportedFigure>
+      </span>
+    ),
   },
   {
     id: "rate",
@@ -149,7 +159,11 @@ const columns: readonly Column<ConnectorRow>[] = [
     align: "end",
     priority: 3,
     hint: "Records that the sink connector has not consumed yet",
-    cell: ({ lag }) => <span className="num">{formatInteger(lag)}</span>,
+    cell: ({ lag }) => (
+      <span className="num">
+        <ReportedFigure>{formatInteger(lag)}</ReportedFigure>
+      </span>
+    ),
   },
   {
     id: "skipped",

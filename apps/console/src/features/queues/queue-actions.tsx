@@ -57,6 +57,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         icon={<PauseIcon aria-hidden size={13} />}
         requires={requires.change}
         onClick={() => togglePause.run()}
+        needsQuorum
         data-testid="pause-queue"
       >
         {settings.paused ? "Resume delivery" : "Pause delivery"}
@@ -65,6 +66,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         icon={<Settings2 aria-hidden size={13} />}
         requires={requires.change}
         onClick={() => setOpen("settings")}
+        needsQuorum
         data-testid="queue-settings"
       >
         Settings
@@ -73,6 +75,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         icon={<Eraser aria-hidden size={13} />}
         requires={requires.purge}
         onClick={() => setOpen("purge")}
+        needsQuorum
         data-testid="purge-queue"
       >
         Purge
@@ -81,6 +84,7 @@ export function QueueActions({ detail }: { detail: QueueDetail }) {
         icon={<Trash2 aria-hidden size={13} className="text-bad" />}
         requires={requires.delete}
         onClick={() => setOpen("delete")}
+        needsQuorum
         data-testid="delete-queue"
       >
         Delete queue

@@ -35,7 +35,12 @@ export function QueuesPage() {
       title="Queues"
       meta={all && <span data-testid="queue-count">{shownOf(shown.length, all.length, "queue")}</span>}
       actions={
-        <CreateButton requires={requires} onClick={() => change({ create: "1" })} data-testid="create-queue">
+        <CreateButton
+          requires={requires}
+          onClick={() => change({ create: "1" })}
+          needsQuorum
+          data-testid="create-queue"
+        >
           Create queue
         </CreateButton>
       }

@@ -4,11 +4,11 @@ import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { useReadOnlyReason } from "../../clusters/read-only.tsx";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { liveStore } from "../../live/store.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useAction } from "../../rest/use-action.ts";
@@ -58,7 +58,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
   });
   const { elected = [], unavailable = [] } = elect.preview ?? {};
   const reason =
-    useNoQuorumReason() ?? elect.blockedReason ?? (elected.length === 0 ? "No preferred leaders to elect." : null);
+    useQuorumReason() ?? elect.blockedReason ?? (elected.length === 0 ? "No preferred leaders to elect." : null);
   return (
     <Dialog
       onClose={onClose}

@@ -4,11 +4,11 @@ import { useState } from "react";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useBrokerConfig } from "../../nodes/broker-config.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { ActionButton } from "../../ui/button.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 import { ElectLeadersDialog, useElectionPreview } from "./elect-leaders-dialog.tsx";
@@ -40,7 +40,7 @@ export function TopicLeaderImbalance({ topic }: { topic: string }) {
 /** Hidden while `count` is 0. */
 function LeaderImbalance({ count, topic }: { count: number; topic?: string }) {
   const [open, setOpen] = useState(false);
-  const noQuorum = useNoQuorumReason();
+  const noQuorum = useQuorumReason();
   return (
     <>
       {count > 0 && (

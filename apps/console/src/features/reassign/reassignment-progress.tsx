@@ -5,7 +5,7 @@ import { Undo2 } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { formatByteRate, formatBytes, plural, unknown } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { useAction } from "../../rest/use-action.ts";
@@ -43,7 +43,7 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
     done: ({ cancelled }) =>
       cancelled.length === 0 ? "Throttle removed" : `Cancelled the reassignment of ${countOwn(cancelled, "partition")}`,
   });
-  const noQuorum = useNoQuorumReason();
+  const noQuorum = useQuorumReason();
   if (data === undefined || (data.partitions === 0 && data.throttled_topics.length === 0)) return null;
   const moving = countedWithInternal(data.partitions, data.internal_partitions ?? 0, "partition");
   const isMoving = data.partitions > 0;

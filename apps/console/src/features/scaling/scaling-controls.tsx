@@ -6,9 +6,9 @@ import { toast } from "sonner";
 import { ADMINISTRATOR, DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
 import { useIsAttached } from "../../clusters/use-clusters.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { http } from "../../rest/http.ts";
 import { useAction } from "../../rest/use-action.ts";
 import { usePolled } from "../../rest/use-polled.ts";
@@ -24,7 +24,7 @@ export function AddBrokerButton() {
     request: (http) => http.json<{ id: number }>("POST", "/brokers"),
     done: ({ id }) => `Broker ${id} has joined. "Balance replicas" gives it its share.`,
   });
-  const noQuorum = useNoQuorumReason();
+  const noQuorum = useQuorumReason();
   if (useClusterInfo()?.process_control !== true) return null;
   return (
     <ActionButton
@@ -58,7 +58,7 @@ function Controls({ node: { id, replicas, state } }: { node: NodeFields }) {
     remedy: offerForce,
     done: () => `Broker ${id} accepts replicas again. "Balance replicas" restores its share.`,
   });
-  const noQuorum = useNoQuorumReason();
+  const noQuorum = useQuorumReason();
   if (drain === undefined || drain.voter) return null;
   const button = (label: string, onClick: () => void, tone: "default" | "primary" = "default") => (
     <ActionButton

@@ -19,6 +19,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { CompatibilityDialog, useOwnConfig } from "./compatibility-dialog.tsx";
 import { CreateSchemaDialog } from "./create-schema-dialog.tsx";
 import { schemaText, typeLabels } from "./schema-labels.ts";
+import { useRegistryFailure } from "./use-registry-failure.ts";
 
 const refetchMs = 5_000;
 
@@ -31,6 +32,7 @@ export function SchemasPage() {
     queryFn: ({ signal }) => readSubjects(signal),
     refetchInterval: refetchMs,
   });
+  const failure = useRegistryFailure(read);
   const defaultLevel = useOwnConfig(null).data?.compatibilityLevel;
   const [dialog, setDialog] = useState<"create" | "compatibility" | null>(null);
   const isRestricted = useIsRestricted();
@@ -44,13 +46,18 @@ export function SchemasPage() {
   return (
     <Page
       title="Schemas"
-      meta={<span data-testid="schema-count">{shownOf(rows.size, read.data?.length ?? null, "subject")}</span>}
+      meta={
+        <span data-testid="schema-count">
+          {failure === null ? shownOf(rows.size, read.data?.length ?? null, "subject") : "Unavailable"}
+        </span>
+      }
       actions={
         <>
           <Button
             mutates
             onClick={() => setDialog("compatibility")}
             requires={{ ...onSubject("ALTER_CONFIGS", "*"), or: ADMINISTRATOR }}
+            needsQuorum
             data-testid="schema-default-compatibility"
           >
             Default compatibility{defaultLevel === undefined ? "" : `: ${defaultLevel}`}
@@ -58,6 +65,7 @@ export function SchemasPage() {
           <CreateButton
             onClick={() => setDialog("create")}
             requires={{ ...onSubject("WRITE", null), or: onTopic("WRITE", null) }}
+            needsQuorum
             data-testid="schema-create"
           >
             Create schema
@@ -76,13 +84,12 @@ export function SchemasPage() {
             icon={FileCode2}
             testId="no-schemas"
             title={
-              read.isError
-                ? "The Schema Registry is not responding"
-                : read.isPending
-                  ? "Loading schemas"
-                  : all.length === 0
-                    ? `No schemas ${isRestricted ? "that you can access" : "yet"}`
-                    : "No subjects match this filter"
+              failure ??
+              (read.isPending
+                ? "Loading schemas"
+                : all.length === 0
+                  ? `No schemas ${isRestricted ? "that you can access" : "yet"}`
+                  : "No subjects match this filter")
             }
             {...(read.data === undefined
               ? {}

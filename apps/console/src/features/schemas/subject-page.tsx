@@ -19,6 +19,7 @@ import { DeleteSchemaDialog } from "./delete-schema-dialog.tsx";
 import { NextVersion } from "./next-version.tsx";
 import { SchemaDiff } from "./schema-diff.tsx";
 import { schemaText, topicOf, typeLabels } from "./schema-labels.ts";
+import { useRegistryFailure } from "./use-registry-failure.ts";
 
 /** One subject's versions, their differences, and a form for the next version. */
 export function SubjectPage() {
@@ -31,6 +32,7 @@ export function SubjectPage() {
     queryKey: ["schemas", subject, "level"],
     queryFn: ({ signal }) => readLevel(subject, signal),
   });
+  const failure = useRegistryFailure(versions);
   const latest = versions.data?.at(-1);
   const [dialog, setDialog] = useState<"compatibility" | "delete" | null>(null);
   const closeDialog = () => setDialog(null);
@@ -40,6 +42,7 @@ export function SubjectPage() {
         mutates
         onClick={() => setDialog("compatibility")}
         requires={onSubject("ALTER_CONFIGS", subject)}
+        needsQuorum
         data-testid="schema-compatibility"
       >
         Change compatibility
@@ -49,6 +52,7 @@ export function SubjectPage() {
         icon={<Trash2 aria-hidden size={16} />}
         onClick={() => setDialog("delete")}
         requires={onSubject("DELETE", subject)}
+        needsQuorum
         data-testid="schema-delete"
       >
         Delete
@@ -65,13 +69,7 @@ export function SubjectPage() {
           <EmptyState
             icon={FileCode2}
             testId="no-subject"
-            title={
-              versions.isError
-                ? "The Schema Registry is not responding"
-                : versions.isPending
-                  ? "Loading the subject"
-                  : `Subject ${subject} does not exist`
-            }
+            title={failure ?? (versions.isPending ? "Loading the subject" : `Subject ${subject} does not exist`)}
           >
             {versions.isError ? explain(versions.error).text : undefined}
           </EmptyState>

@@ -95,7 +95,7 @@ function AclTable({ acls }: { acls: readonly AclRow[] | null }) {
         flush
         title={<span data-testid="acl-count">{shownOf(rows.size, acls?.length ?? null, "ACL")}</span>}
         aside={
-          <CreateButton requires={ADMINISTRATOR} onClick={() => setDialog("add")} data-testid="add-acls">
+          <CreateButton requires={ADMINISTRATOR} onClick={() => setDialog("add")} needsQuorum data-testid="add-acls">
             Add ACLs
           </CreateButton>
         }
@@ -173,6 +173,7 @@ function aclColumns(onDelete: (acl: AclRow) => void): readonly Column<AclRow>[] 
           aria-label={`Delete ${aclRowText(acl)}`}
           icon={<Trash2 aria-hidden size={13} />}
           onClick={() => onDelete(acl)}
+          needsQuorum
           data-testid="delete-acl"
         />
       ),

@@ -19,6 +19,7 @@ export function SuggestedAcl({ acl, onAdd }: { acl: AclRow; onAdd: (acl: AclRow)
         icon={<Plus aria-hidden size={13} />}
         aria-label={`Add ACL: ${aclRowText(acl)}`}
         onClick={() => onAdd(acl)}
+        needsQuorum
         data-testid="add-suggested-acl"
       >
         Add ACL

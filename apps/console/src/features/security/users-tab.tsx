@@ -81,6 +81,7 @@ export function UsersTab() {
             requires={ADMINISTRATOR}
             disabledReason={users === undefined ? "The users are still loading." : null}
             onClick={() => setOpen("create")}
+            needsQuorum
             data-testid="create-user"
           >
             Create user
@@ -196,6 +197,7 @@ function UserActions({ user, onOpen }: { user: UserRow; onOpen: (open: UserActio
           title={action.label}
           aria-label={`${action.label}: ${user.name}`}
           icon={<action.icon aria-hidden size={14} />}
+          needsQuorum
           disabledReason={reasons[action.kind]}
           onClick={() => onOpen({ action, user })}
           data-testid={`user-action-${action.kind}`}

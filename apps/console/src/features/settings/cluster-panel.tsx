@@ -3,10 +3,10 @@ import type { ClusterColour } from "@vitrine/core";
 import type { FormEvent } from "react";
 import { useState } from "react";
 import { onCluster } from "../../access/permission.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { useClusterInfo } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { colourShades } from "../../prefs/cluster-colours.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { curl } from "../../rest/curl.ts";
 import { kafkaConfigs } from "../../rest/kafka-tools.ts";
 import { useAction } from "../../rest/use-action.ts";
@@ -48,7 +48,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
     fields: { "/name": text },
     done: (saved) => (saved.name === null ? "Cluster saved with its default name" : `Cluster saved as ${saved.name}`),
   });
-  const reason = useNoQuorumReason() ?? (isSame ? "No changes to save." : save.blockedReason);
+  const reason = useQuorumReason() ?? (isSame ? "No changes to save." : save.blockedReason);
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null) save.run();

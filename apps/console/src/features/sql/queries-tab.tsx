@@ -13,6 +13,7 @@ import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { ReportedFigure, ReportedStatus } from "../../ui/reported.tsx";
 import { Status, type Tone } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
@@ -48,7 +49,7 @@ const columns: readonly Column<SqlQuery>[] = [
       state === "RUNNING" && notices.some(({ reason }) => reason === "rebuilding") ? (
         <Status tone="note">Rebuilding</Status>
       ) : (
-        <Status tone={STATES[state][0]}>{STATES[state][1]}</Status>
+        <ReportedStatus tone={STATES[state][0]}>{STATES[state][1]}</ReportedStatus>
       ),
   },
   { id: "sources", header: "Reads", min: 100, grow: 1, priority: 3, cell: ({ sources }) => sources.join(", ") },
@@ -68,7 +69,7 @@ const columns: readonly Column<SqlQuery>[] = [
     align: "end",
     priority: 1,
     hint: "Unprocessed offsets of this server's partitions",
-    cell: ({ metrics }) => formatInteger(lagOf(metrics)),
+    cell: ({ metrics }) => <ReportedFigure>{formatInteger(lagOf(metrics))}</ReportedFigure>,
   },
 ];
 
@@ -156,7 +157,7 @@ function QueryDetail({ query, sinkTopic, onTerminated }: DetailProps) {
   });
   // Its creator and administrators need no further permission.
   const requires = query.may_control ? undefined : onTopic("DELETE", sinkTopic);
-  const control = { mutates: true, size: "small", requires } as const;
+  const control = { mutates: true, needsQuorum: true, size: "small", requires } as const;
   const ToggleIcon = isPaused ? Play : Pause;
   return (
     <>

@@ -1,5 +1,6 @@
 import type { StreamsSummary } from "@vitrine/api";
-import { Status, type Tone } from "../../ui/status.tsx";
+import { ReportedStatus } from "../../ui/reported.tsx";
+import type { Tone } from "../../ui/status.tsx";
 
 const states: Record<StreamsSummary["state"], readonly [Tone, string]> = {
   running: ["good", "Running"],
@@ -12,5 +13,5 @@ const states: Record<StreamsSummary["state"], readonly [Tone, string]> = {
 
 export function ApplicationState({ state }: Pick<StreamsSummary, "state">) {
   const [tone, label] = states[state];
-  return <Status tone={tone}>{label}</Status>;
+  return <ReportedStatus tone={tone}>{label}</ReportedStatus>;
 }

@@ -3,8 +3,8 @@ import { useNavigate } from "@tanstack/react-router";
 import { Eraser, FileUp, Plus, Shuffle, SquareTerminal, Trash2, Waypoints } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR, onTopic, onTopicOrCluster } from "../../access/permission.ts";
+import { useQuorumReason } from "../../live/outage.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
-import { useNoQuorumReason } from "../../nodes/no-quorum.ts";
 import { ActionMenu, MenuItem, MenuSeparator } from "../../ui/action-menu.tsx";
 import { Button } from "../../ui/button.tsx";
 import { useViewState } from "../../url/use-search.ts";
@@ -30,7 +30,7 @@ export function TopicActions({ topic, fields }: TopicActionsProps) {
   const navigate = useNavigate({ from: "/c/$id" });
   const [dialog, setDialog] = useState<DialogName | null>(null);
   const internal = fields?.internal === true ? "Internal topics are managed by the cluster." : null;
-  const metadataLocked = useNoQuorumReason() ?? internal;
+  const metadataLocked = useQuorumReason() ?? internal;
   return (
     <>
       <Button

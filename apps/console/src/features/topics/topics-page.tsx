@@ -10,7 +10,8 @@ import { useCreateTopicRequirement, useDenial, useIsRestricted } from "../../acc
 import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf, unknown } from "../../format/numbers.ts";
 import { formatRetention } from "../../format/time.ts";
 import { byteRateOf, topicSizeOf } from "../../live/known.ts";
-import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
+import { useQuorumReason } from "../../live/outage.ts";
+import { fieldsHook, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
@@ -37,17 +38,13 @@ export function TopicsPage() {
   const ready = useLiveView("topics");
   const navigate = useNavigate({ from: "/c/$id" });
   const [search, change] = useViewState();
-  const info = useClusterInfo();
   const text = search["q"] ?? "";
   const internal = search["internal"] === "1";
   const { keys: names, sort, total, hidden } = useTopicOrder({ text: useDeferredValue(text), internal });
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   // Actions exclude topics that the filter hides.
   const pickedNames = useMemo(() => names.filter((name) => picked.has(name)), [names, picked]);
-  const noQuorum =
-    info !== null && !info.quorum.has
-      ? "No controller quorum: topics cannot be created until a majority is back."
-      : null;
+  const noQuorum = useQuorumReason();
   const createTopic = useCreateTopicRequirement(null);
   const noTopics = useIsRestricted() ? "No topics that you can access" : "No topics yet";
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;

@@ -44,6 +44,7 @@ export function CommonSettings({
                 aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}
                 requires={requires}
+                needsQuorum
                 data-testid={`leading-${name}-edit`}
               >
                 Edit

@@ -109,6 +109,7 @@ function EditButtons({ entry, requires, onEdit }: EditButtonsProps) {
         disabledReason={entry.read_only ? "This setting is read-only." : null}
         onClick={() => onEdit({ entry, reset: false })}
         requires={requires}
+        needsQuorum
         data-testid={`config-${entry.name}-edit`}
       />
       {entry.source === "topic" && (
@@ -118,6 +119,7 @@ function EditButtons({ entry, requires, onEdit }: EditButtonsProps) {
           icon={<RotateCcw aria-hidden size={13} />}
           onClick={() => onEdit({ entry, reset: true })}
           requires={requires}
+          needsQuorum
           data-testid={`config-${entry.name}-reset`}
         />
       )}

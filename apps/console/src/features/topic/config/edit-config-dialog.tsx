@@ -6,7 +6,6 @@ import { plural } from "../../../format/numbers.ts";
 import { settingError, settingValue, type TopicContext } from "../../../format/setting-labels.ts";
 import { readableSetting } from "../../../format/settings.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
-import { useNoQuorumReason } from "../../../nodes/no-quorum.ts";
 import { curl } from "../../../rest/curl.ts";
 import { type ConfigDeletion, noMoreThan, previewConfig, topicPath } from "../../../rest/deletion.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
@@ -44,7 +43,6 @@ export function EditConfigDialog({
   const [edited, setTyped] = useState(proposed);
   const typed = edited ?? entry.value ?? "";
   const servers = useBootstrapServers();
-  const noQuorum = useNoQuorumReason();
   const value = reset ? null : settingValue(name, typed);
   const isSame = reset ? entry.source !== "topic" : value === entry.value;
   const obstacle = isSame ? "No changes to save." : reset ? null : settingError(name, typed);
@@ -83,7 +81,7 @@ export function EditConfigDialog({
         children: submitLabel + effect,
         requires: onTopic("ALTER_CONFIGS", topic),
         tone: limit === 0 ? "primary" : "danger",
-        disabledReason: noQuorum ?? obstacle ?? rejection,
+        disabledReason: obstacle ?? rejection,
         "data-testid": "config-save",
       }}
       action={rejection === null ? save : { ...save, previewError: null }}
