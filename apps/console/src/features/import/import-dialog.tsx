@@ -128,6 +128,10 @@ function FileForm({
     >
       <ImportFields form={form} />
       <ImportPreview form={form} />
+      <p className="text-xs text-ink-2" data-testid="import-checks">
+        A syntax error anywhere in the file writes nothing. The server checks the rest, such as the schema, while it
+        writes: the import stops at a rejected record, and the records before it stay in the topic.
+      </p>
     </form>
   );
 }
