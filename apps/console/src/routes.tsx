@@ -14,6 +14,7 @@ import { NotFound } from "./shell/not-found.tsx";
 import { lazyPage, PageError, PagePending } from "./shell/page-error.tsx";
 import { Shell } from "./shell/shell.tsx";
 import { preservePointInTime } from "./shell/use-url-point-in-time.ts";
+import { dottedNames } from "./url/path-name.ts";
 import { root as basepath } from "./url/root.ts";
 import { parseSearch, stringifySearch, nonEmptyStrings } from "./url/search.ts";
 import type { Search } from "./url/search.ts";
@@ -53,7 +54,9 @@ const cluster = createRoute({
 });
 
 function page<Path extends string>(path: Path, component: RouteComponent) {
-  return createRoute({ getParentRoute: () => cluster, path, component });
+  // The router cannot check a parser against a generic path. This one keeps the types that it infers from the path.
+  const dots: object = { params: dottedNames };
+  return createRoute({ getParentRoute: () => cluster, path, component, ...dots });
 }
 
 /** The Live map had a page, and a tab on each topic. Their addresses keep working. */

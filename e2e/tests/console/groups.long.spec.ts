@@ -401,3 +401,20 @@ test("the user chooses the partition to skip in when a crash loop holds up sever
   await page.getByTestId("skip-confirm").click();
   await expect(page.getByText("Skipped offset 0 of starved-1. crashing has no more records")).toBeVisible();
 });
+
+test('the group ".." has a page that survives a reload, and explains why it cannot be changed there', async ({
+  ui,
+}) => {
+  const { page } = ui;
+  await createTopic(ui.cluster, "dots");
+  const admin = kafkaOf(ui, "dots").admin();
+  await admin.connect();
+  await admin.setOffsets({ groupId: "..", topic: "dots", partitions: [{ partition: 0, offset: "0" }] });
+  await admin.disconnect();
+  await ui.open("/groups");
+  await page.locator('[data-row=".."]').click();
+  await expect(page).toHaveURL(/\/groups\/\.{4}$/);
+  await page.reload();
+  await expect(page.getByTestId("group-unreachable")).toContainText('The name ".." cannot be part of a URL');
+  await expect(page.getByTestId("reset-offsets")).toHaveAttribute("aria-description", /cannot be part of a URL/);
+});

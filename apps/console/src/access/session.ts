@@ -2,9 +2,10 @@
  * The signed-in user and their permissions, outside React. A page load belongs to one user: when the session ends or
  * the user changes, the page reloads, so no store, query cache or draft carries over.
  */
-import { FAULTS_HEADER, type SessionReply, type SessionUser, type SignInBody } from "@vitrine/api";
+import { FAULTS_HEADER, httpProblem, type SessionReply, type SessionUser, type SignInBody } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
+import { unreachableReason } from "../url/path-name.ts";
 import { root } from "../url/root.ts";
 import type { Allows } from "./permission.ts";
 
@@ -97,6 +98,13 @@ function refreshDelayMs(): number {
 
 /** `fetch` that is exempt from fault rules, and checks the session when the server responds with 401 or 403. */
 export async function sessionFetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+  // The browser would send it to another route: `/groups/./offsets` is the group "offsets".
+  const segments = typeof input === "string" ? input.split("?", 1)[0]!.split("/") : [];
+  const detail = segments.map(unreachableReason).find((reason) => reason !== null);
+  if (detail !== undefined)
+    return Response.json(httpProblem({ status: 400, slug: "invalid-name", title: "Unsupported name", detail }), {
+      status: 400,
+    });
   const headers = new Headers(init?.headers);
   headers.set(FAULTS_HEADER, "off");
   const response = await fetch(input, { ...init, headers });

@@ -74,3 +74,15 @@ test("a view of the past changes nothing", async () => {
   await page.run(() => action().run());
   expect([page.writes, page.toasts[0]]).toEqual([[], expect.stringMatching(/^Nothing was changed/)]);
 });
+
+test.each([".", ".."])("a request for the name %j is explained, and not sent to another route", async (name) => {
+  const { page, result } = await showHook(() =>
+    useAction({
+      id: "group.delete",
+      request: (http) => http.text("DELETE", `/groups/${name}/offsets`),
+      done: () => null,
+    }),
+  );
+  await page.run(() => result().run());
+  expect([page.requests, page.toasts]).toEqual([[], [expect.stringContaining(`"${name}" cannot be part of a URL`)]]);
+});

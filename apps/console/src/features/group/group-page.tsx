@@ -10,9 +10,11 @@ import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
 import { ActionMenu, MenuItem, MenuSeparator } from "../../ui/action-menu.tsx";
 import { ActionButton } from "../../ui/button.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
 import { HealthPending } from "../../ui/health-frame.tsx";
+import { unreachableReason } from "../../url/path-name.ts";
 import { GroupStateBadge } from "../groups/group-state.tsx";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
@@ -58,7 +60,8 @@ export function GroupPage() {
         </Panel>
       </Page>
     );
-  const waiting = summary === null ? "The group is still loading." : null;
+  const unreachable = unreachableReason(group);
+  const obstacle = summary === null ? "The group is still loading." : unreachable;
   return (
     <Page
       documentTitle={group}
@@ -69,7 +72,7 @@ export function GroupPage() {
             tone="ghost"
             icon={<RotateCcw aria-hidden size={14} />}
             onClick={() => setDialog("reset")}
-            disabledReason={waiting}
+            disabledReason={obstacle}
             requires={onGroup("READ", group)}
             className="max-sm:hidden"
             data-testid="reset-offsets"
@@ -82,7 +85,7 @@ export function GroupPage() {
               mutates
               icon={RotateCcw}
               onSelect={() => setDialog("reset")}
-              disabledReason={waiting}
+              disabledReason={obstacle}
               requires={onGroup("READ", group)}
               testId="menu-reset-offsets"
             >
@@ -101,7 +104,7 @@ export function GroupPage() {
               isDestructive
               icon={Trash2}
               onSelect={() => setDialog("delete")}
-              disabledReason={waiting}
+              disabledReason={obstacle}
               requires={onGroup("DELETE", group)}
               testId="delete-group"
             >
@@ -112,6 +115,11 @@ export function GroupPage() {
       }
     >
       {ready && summary === null && <ShareGroupRedirect group={group} />}
+      {unreachable !== null && (
+        <Notice tone="warn" testId="group-unreachable">
+          {unreachable}
+        </Notice>
+      )}
       {group.endsWith(".redrive") && <RedriveGroupNote queue={group.replace(/\.redrive$/, "")} />}
       {summary === null ? (
         <HealthPending>Waiting for the group coordinator.</HealthPending>
