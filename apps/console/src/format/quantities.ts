@@ -11,11 +11,15 @@ const durationUnitsMs = new Map(
   durationUnits.flatMap(([ms, spellings]) => spellings.split(" ").map((word) => [word, ms])),
 );
 
+/** Some tools read `1M` as a month, and others as a minute. */
+const MONTH_OR_MINUTE = /\d\s*M(?![a-zA-Z])/;
+
 /**
  * Parses `7d`, `3 days`, `1.5 h`, `1 d 12 h`, `forever` or -1 to milliseconds; null if the text is invalid. Other
  * nonzero numbers need a unit, because they could mean seconds or milliseconds.
  */
 export function parseDuration(text: string): number | null {
+  if (MONTH_OR_MINUTE.test(text)) return null;
   const wanted = text.trim().toLowerCase();
   if (wanted === "for ever" || wanted === "forever" || wanted === "-1") return -1;
   if (wanted === "0") return 0;
@@ -32,6 +36,7 @@ export function parseDuration(text: string): number | null {
 
 /** The error message for text that `parseDuration` rejects. */
 export function durationError(text: string): string {
+  if (MONTH_OR_MINUTE.test(text)) return "M could mean minutes or months. Use min, or days such as 30d.";
   const amount = text.trim();
   return /^\d+(\.\d+)?$/.test(amount)
     ? `Add a unit to ${amount}: ms, s, min, h or d.`

@@ -32,7 +32,7 @@ export function DeleteConnectorDialog({ name, onClose, onDone }: DeleteProps) {
       name={name}
       noun="connector"
       title={`Delete ${name}?`}
-      description="Stops its tasks. Topics and copied data remain, and the next connector of this name gets its offsets."
+      description="Stops its tasks. Topics, copied data and its offsets remain: the next connector of this name continues from them."
       confirm="Delete connector"
       action={remove}
       command={connectCommand("DELETE", path)}
@@ -57,7 +57,8 @@ export function DeleteConnectorDialog({ name, onClose, onDone }: DeleteProps) {
 }
 
 function cleanupText(name: string, type: string, isForced: boolean): string {
-  if (type === "sink") return `Its consumer group connect-${name} ${isForced ? "remains" : "is removed too"}.`;
+  if (type === "sink")
+    return `Its consumer group connect-${name} ${isForced ? "remains" : "is removed too, once its offsets have been saved"}.`;
   return isForced
     ? "A replication slot of its own remains, and fills the database's disk until you drop it."
     : "What it created to track its position, such as a replication slot with its unread changes, is removed too.";

@@ -21,7 +21,11 @@ export function DeleteTopicDialog({ topic, onClose }: { topic: string; onClose: 
   });
   const { limit = null, partitions = [] } = remove.preview ?? {};
   const what =
-    limit === null ? "All records" : `Up to ${plural(limit, "record")} in ${plural(partitions.length, "partition")}`;
+    limit === null
+      ? "All records"
+      : limit === 0
+        ? "The topic is empty. It"
+        : `Up to ${plural(limit, "record")} in ${plural(partitions.length, "partition")}`;
   return (
     <TypedConfirmDialog
       name={topic}

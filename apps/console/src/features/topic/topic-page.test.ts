@@ -172,6 +172,13 @@ test.each([
   expect(page.text("form-error")).toBe(`The preview failed: ${text}`);
 });
 
+test("an empty topic's dialog says so", async () => {
+  const preview = { etag: '"e1"', records: 0, partitions: [{}], unavailable: [] };
+  const page = await showTopic({}, { http: { "DELETE /topics/orders?dry_run=1": preview } });
+  await page.click("delete-topic");
+  expect(page.lines("delete-topic-dialog")[1]).toMatch(/^The topic is empty\. It will be deleted/);
+});
+
 test("a deletion affects writers, readers and everything downstream; emptying affects only readers", async () => {
   const flow = flowGraph([
     ["producer:shop", "topic:orders", 1],

@@ -54,11 +54,12 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
       noun="topic"
       title={`Delete records from ${topic}`}
       description="Advances the log start offset. Earlier records are permanently deleted from all replicas."
-      confirm={count === null ? "Delete records" : `Delete up to ${plural(count, "record")}`}
+      confirm={count === null || count === 0 ? "Delete records" : `Delete up to ${plural(count, "record")}`}
       blocked={
         leaderless !== undefined
           ? `The leader of partition ${leaderless} is not responding.`
-          : (remove.blockedReason ?? (count === null ? "Enter an offset." : null))
+          : (remove.blockedReason ??
+            (count === null ? "Enter an offset." : count === 0 ? "The topic is already empty." : null))
       }
       action={remove}
       command={curl({ method: "DELETE", path })}

@@ -257,3 +257,12 @@ test.each(["", "q=key+%3D"])("Enter does not search for an empty or incomplete c
   await page.fire("tail-filter", "submit");
   expect(page.url).not.toContain("find=");
 });
+
+test("the list marks binary keys and values as base64", async () => {
+  const { page, deliver } = await showTab();
+  await deliver([record(0, 3, null, { k_b64: "//4=", v: "AAH/", enc: "base64" }), record(0, 4, "//4=", { v: "AAH/" })]);
+  expect(page.table("tail-table").slice(1)).toEqual([
+    "| 0 | 3 | 11:59:03.000 | base64 //4= | base64 AAH/",
+    "| 0 | 4 | 11:59:04.000 | //4= | AAH/",
+  ]);
+});

@@ -13,7 +13,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { MapTable } from "../../../ui/table/map-table.tsx";
 import { useInteraction } from "../../../ui/table/use-interaction.ts";
 import { useViewState } from "../../../url/use-search.ts";
-import { shownHeader } from "../record/stored-headers.ts";
+import { type Header, shownHeader } from "../record/stored-headers.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { withGroupRecordColumns } from "./group-record-columns.tsx";
 import { SelectedRecords } from "./selected-records.tsx";
@@ -158,6 +158,25 @@ function withFieldColumns(
   });
 }
 
+/** The tag comes first, because a long text is cut off. */
+function StoredText({ text, isBase64 }: { text: string; isBase64: boolean }) {
+  return (
+    <>
+      {isBase64 && (
+        <>
+          <Tag>base64</Tag>{" "}
+        </>
+      )}
+      <span className="mono">{text}</span>
+    </>
+  );
+}
+
+function headerText(header: Header): string {
+  const { text, encoding } = shownHeader(header);
+  return `${visibleText(header[0])}=${text}${encoding === "base64" ? " (base64)" : ""}`;
+}
+
 function FieldCell({ record, field }: { record: TailRecord; field: string }) {
   const cell = fieldCell(record, field);
   if (cell === "missing") return null;
@@ -218,7 +237,10 @@ const columns: readonly Column<TailRecord>[] = [
       ) : (record.keyJson ?? record.key) === "" ? (
         <span className="text-ink-3">empty</span>
       ) : (
-        <span className="mono">{record.keyJson ?? visibleText(record.key)}</span>
+        <StoredText
+          text={record.keyJson ?? visibleText(record.key)}
+          isBase64={record.keyBase64 && record.keyJson === undefined}
+        />
       ),
   },
   {
@@ -232,7 +254,10 @@ const columns: readonly Column<TailRecord>[] = [
       ) : record.value === "" ? (
         <span className="text-ink-3">empty</span>
       ) : (
-        <span className="mono">{visibleText(record.value.slice(0, previewCharacters))}</span>
+        <StoredText
+          text={visibleText(record.value.slice(0, previewCharacters))}
+          isBase64={record.encoding === "base64"}
+        />
       ),
   },
   {
@@ -241,11 +266,7 @@ const columns: readonly Column<TailRecord>[] = [
     min: 84,
     grow: 0.8,
     priority: 4,
-    cell: (record) => (
-      <span className="mono text-ink-2">
-        {record.headers.map((header) => `${visibleText(header[0])}=${shownHeader(header).text}`).join(" ")}
-      </span>
-    ),
+    cell: (record) => <span className="mono text-ink-2">{record.headers.map(headerText).join(" ")}</span>,
   },
   {
     id: "size",

@@ -13,9 +13,11 @@ export function useValueText(topic: string, base64: string): PartText {
 }
 
 export function ValuePreview({ topic, base64 }: { topic: string; base64: string }) {
-  const text = visibleText(useValueText(topic, base64).text.slice(0, PREVIEW_CHARACTERS));
+  const value = useValueText(topic, base64);
+  const text = visibleText(value.text.slice(0, PREVIEW_CHARACTERS));
   return (
     <span className="mono" title={text}>
+      {value.encoding === "base64" && "(base64) "}
       {text}
     </span>
   );

@@ -151,9 +151,13 @@ export function BulkActionDialog({
         <TopicList topics={topics} action={action} outcomes={outcomes} losses={losses} />
         {phase === "confirming" && losesData && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
-            {lost.records === null ? "All records" : `Up to ${plural(lost.records, "record")}`}
-            {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
-            be undone.
+            {lost.records === null
+              ? "All records"
+              : lost.records === 0
+                ? "No records"
+                : `Up to ${plural(lost.records, "record")}`}
+            {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted
+            {lost.records === 0 ? "" : " from all brokers"}. This cannot be undone.
           </p>
         )}
         {phase === "confirming" && losesData && (
