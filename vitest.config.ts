@@ -14,7 +14,10 @@ const TEST_FILES = [
   "apps/**/*.test.ts",
   "e2e/{bench,faults,fixtures,references,tools}/**/*.test.ts",
 ];
-/** They have JSX. They share one window, because React and Radix look for it only when they are first imported. */
+/**
+ * They have JSX, and all share one window, which React and Radix look for only when they are first imported. A project
+ * for the files that need no DOM would load the console's modules a second time, which costs more than it saves.
+ */
 const CONSOLE_FILES = ["apps/console/**/*.test.ts"];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
 const TRANSFORMED_FILES = ["packages/storage/src/sqlite/recovery/open-directory.test.ts"];
