@@ -172,7 +172,8 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
             foldFrame(view, frame as ViewFrame);
           }
           const row = view.rows.get("readers")?.row;
-          return row !== undefined && groupColumns.get(row, "lag") === 0 && groupColumns.get(row, "members") === 1;
+          const group = row && groupColumns.fields(row);
+          return group?.lag === 0 && group.members === 1 && group.verdict === "caught_up";
         },
         { what: "the group to be shown, caught up", timeoutMs: 40_000 },
       );

@@ -62,3 +62,13 @@ test("the lag of a shared group includes the topic that no member is assigned", 
   await callJson(cluster, "POST", "/topics/orders/records", { value: 0 });
   await expectGroup("shared", 1, 0);
 });
+
+test("an ephemeral cluster has no separate gateway, and still reports a group's health (PB119)", async () => {
+  const ephemeral = await startCluster({ ephemeral: true });
+  onTestFinished(() => ephemeral.stop());
+  await callJson(ephemeral, "POST", "/topics/orders/records", { value: 0 });
+  await callJson(ephemeral, "PUT", "/groups/billing/offsets", { orders: { 0: 0 } });
+  await expect
+    .poll(async () => (await callJson(ephemeral, "GET", "/live?view=group:billing")).body, { timeout: 15_000 })
+    .toMatchObject({ info: { summary: { lag: 1, verdict: "stopped" } } });
+});

@@ -207,6 +207,9 @@ describeWith(kafkaJars(), "attach --secure", ({ classPath }) => {
         await expect.poll(ofRed.text, POLL).toContain(own);
         expect(ofRed.text()).not.toContain("payroll");
       }
+      // A user's own live state has a problem list only on demand, and a group's health comes from it (PB119).
+      const groups = async () => (await send(url, backend.admin, "GET /live?view=groups")).text;
+      await expect.poll(groups, POLL).toContain('"stopped","Stopped: lag of 1 offset on red-orders-0');
       const metrics = async () => (await send(url, backend.admin, "GET /metrics")).text;
       await expect.poll(metrics, POLL).toMatch(/vitrine_consumer_lag_records\{group="payroll-readers"/);
       expect((await metrics()).match(/^# EOF$/gm)).toHaveLength(1);
