@@ -48,6 +48,9 @@ catalogs:
     '@fastify/swagger':
       specifier: 9.10.0
       version: 9.10.0
+    '@fastify/type-provider-typebox':
+      specifier: 6.3.1
+      version: 6.3.1
     '@fastify/websocket':
       specifier: 11.3.8
       version: 11.3.8
@@ -1003,6 +1006,9 @@ importers:
       '@fastify/swagger':
         specifier: 'catalog:'
         version: 9.10.0
+      '@fastify/type-provider-typebox':
+        specifier: 'catalog:'
+        version: 6.3.1(ajv-formats@3.0.1(ajv@8.21.0))(typebox@1.4.13)
       '@fastify/websocket':
         specifier: 'catalog:'
         version: 11.3.8
@@ -1741,6 +1747,12 @@ packages:
 
   '@fastify/swagger@9.10.0':
     resolution: {integrity: sha512-29BHpYYAApaxRmdi/yFFmVNihO//RpNl2OkJmkAKsThioo/j4E110DwWDCzje75NlHS/n0YsbnJt7boJfJG4dA==}
+
+  '@fastify/type-provider-typebox@6.3.1':
+    resolution: {integrity: sha512-N6GDSWcEMiTaqrVRazowVNQ5p/O8kmk/03sHWSytZk7UTt9llxAclFjlSV1q0fl75MjiZ/nL1lEkkxkvvGvecg==}
+    peerDependencies:
+      ajv-formats: ^3.0.1
+      typebox: ^1.1.14
 
   '@fastify/websocket@11.3.8':
     resolution: {integrity: sha512-S4FhzLUOl0RNz0/sk93TP1DX4vhObG4y9nG3RzTH2O/iyrVhJm1uSxvYbpj8EGI1pCfFOz0BUOBR9I1aOwqy3g==}
@@ -6430,6 +6442,11 @@ snapshots:
       yaml: 2.9.1
     transitivePeerDependencies:
       - supports-color
+
+  '@fastify/type-provider-typebox@6.3.1(ajv-formats@3.0.1(ajv@8.21.0))(typebox@1.4.13)':
+    dependencies:
+      ajv-formats: 3.0.1(ajv@8.21.0)
+      typebox: 1.4.13
 
   '@fastify/websocket@11.3.8':
     dependencies:

@@ -16,6 +16,7 @@ catalog:
   "@exodus/bytes": 1.16.0
   "@fastify/static": 11.0.1
   "@fastify/swagger": 9.10.0
+  "@fastify/type-provider-typebox": 6.3.1
   "@fastify/websocket": 11.3.8
   "@fontsource-variable/inter": 6.0.3
   "@js-joda/core": 6.3.2

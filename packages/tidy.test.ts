@@ -258,10 +258,11 @@ describe("tidy", () => {
         .map((path) => basename(path, ".ts"))
         .toSorted();
     expect(naming(/\b(?:Cluster|SharedEngine|sharedCluster)\b/)).toEqual(["caller", "options", "principal-services"]);
-    // These options contain the cluster; routes get `RouteOptions`.
+    // These options contain the cluster; routes get `ApiOptions`.
     expect(naming(/\bHttpApiOptions\b/)).toEqual(["plugin", "principal-services", "server"]);
     expect(naming(/\b(?:LiveSource|LiveCluster|ViewHub)\b/)).toEqual([
       "live-endpoints",
+      "live-routes",
       "past-views",
       "serve-problems",
     ]);

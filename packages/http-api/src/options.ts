@@ -6,6 +6,7 @@ import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
 import type { UnsentBytes } from "./live/unsent-bytes.ts";
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type {
@@ -28,7 +29,6 @@ import type { SchemasOfTopic } from "./schemas/topic-schemas.ts";
 import type { CallerTails } from "./shared-tail/tail-member.ts";
 import type { ClientHold } from "./access/client-hold.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
-import type { LazyRouter } from "./routes/lazy-router.ts";
 
 /** One line of `/readyz?verbose=1`. */
 export interface HealthCheck {
@@ -130,15 +130,20 @@ export interface RequestContext extends HttpContext {
 }
 
 /** The options that routes may read. */
-export type RouteOptions = Omit<HttpApiOptions, "cluster" | "schemas">;
+export type ApiOptions = Omit<HttpApiOptions, "cluster" | "schemas">;
 
-/** Adds areas, such as the WebSocket and the views. Called once; its result prepares each Fastify instance. */
+/** Adds the WebSocket and the views. It is called once, with the listening instance. */
 export type HttpExtension = (
   app: FastifyInstance,
   context: HttpContext,
   gate: TailGate,
-  router: LazyRouter,
-) => (instance: FastifyInstance) => unknown;
+) => {
+  /** Prepares each of the two instances. */
+  decorate(instance: FastifyInstance): void;
+  readonly routes: () => Promise<FastifyPluginAsyncTypebox>;
+  /** The part of `routes` that opens sessions. */
+  readonly socketRoutes?: () => Promise<FastifyPluginAsyncTypebox>;
+};
 
 /** A host's files, for `vitrine backup`. Rejections are messages for its user. */
 export interface BackupSource {

@@ -1,40 +1,46 @@
-/** Creates the state of the HTTP API, and sets the order of its hooks and areas. */
-import type { RequestListener } from "node:http";
-import { kafkaProblem } from "@vitrine/api";
+/**
+ * Creates the state of the HTTP API, and sets the order of its hooks.
+ *
+ * Fastify accepts no routes once it has started, so there are two instances with the same hooks. The listening one has
+ * only `startRoutes`. It passes any other request to the complete one, which the first such request creates.
+ */
+import type { IncomingMessage, RequestListener } from "node:http";
+import { httpProblem, kafkaProblem } from "@vitrine/api";
 import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
-import { auditRoutes, guardBodies, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
+import { auditRoutes, guardBodies, guardRequests, lingerBeforeClose } from "@vitrine/http-server";
 import { PipelineMonitor } from "@vitrine/monitoring";
 import { FaultRules } from "@vitrine/operations";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, RouteOptions } from "fastify";
 import type { VisibilityCache } from "./access/acl-visibility.ts";
-import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { reloadBeforeChanges } from "./access/current-metadata.ts";
 import { watchUploads } from "./access/revocation.ts";
 import { requireStartupToken } from "./access/startup-token.ts";
-import { abortFailedStreams, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
+import { abortFailedStreams, problemText, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
+import { RouteTable } from "./errors/route-table.ts";
 import { createControlGuard } from "./access/control-guard.ts";
 import { disconnectTails, injectRouteFaults } from "./faults/route-faults.ts";
 import { openMetrics } from "./metrics/caller-metrics.ts";
 import { clusterGauges, instrument, serverGauges } from "./metrics/metrics.ts";
 import { queueMetrics } from "./metrics/queue-metrics.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
-import type { HttpApiOptions, HttpContext } from "./options.ts";
+import type { ApiOptions, HttpApiOptions, HttpContext } from "./options.ts";
 import { brokerMetrics, pollConnectionsMetric } from "./metrics/broker-metrics.ts";
 import { memberLimit } from "./groups/member-sessions.ts";
+import { acceptJsonBodies } from "./body/json-bodies.ts";
 import { hasBody, rememberReply } from "./body/read-body.ts";
 import { readStrayText } from "./body/read-json.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
 import { dispatchToClusters } from "./clusters/dispatch.ts";
+import { exposeClientUrl } from "./http/client-url.ts";
 import { addPrefix } from "./http/path-prefix.ts";
 import { acceptFaultsParameter } from "./http/faults-parameter.ts";
-import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
 import { withPublicDeadLetterError } from "./queues/dead-letter-error.ts";
-import { apiAreas, unversionedAreas } from "./routes/index.ts";
+import { startRoutes } from "./routes/start-routes.ts";
 import { chargeResponses } from "./http/response-memory.ts";
 import { UnsentBytes } from "./live/unsent-bytes.ts";
-import { LazyRouter } from "./routes/lazy-router.ts";
+import { OnDemand } from "./on-demand.ts";
 import { acceptWebSockets, misplacedWebSocket, offersWebSocket } from "./http/upgrade.ts";
 import { isCatchingUp } from "./access/catching-up.ts";
 import { bindCallers } from "./access/caller.ts";
@@ -47,12 +53,25 @@ const STOPPING = kafkaProblem("BROKER_NOT_AVAILABLE", "this server is stopping",
   retriable: true,
   hint: "retry in a moment, or use another server of the cluster",
 });
+const LOAD_FAILED = httpProblem({
+  status: 500,
+  slug: "internal-error",
+  title: "Internal error",
+  detail: "the server could not load the code for this route; its log has the reason",
+  hint: "retry, or restart Vitrine if its installation was updated or moved",
+  retriable: true,
+});
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
 
 declare module "fastify" {
   interface FastifyInstance {
-    /** Like `routes`, but loads and includes every area. */
+    readonly context: HttpContext;
+    readonly apiOptions: ApiOptions;
+    /** Limits the requests that wait for records. */
+    readonly gate: TailGate;
+    /** The `routes` of the complete instance. */
     allRoutes(): Promise<FastifyInstance["routes"]>;
+    routeTable(): Promise<RouteTable>;
   }
 }
 
@@ -136,38 +155,34 @@ export async function httpApi(
     await Promise.all(services.all().flatMap(({ sessions, queues }) => [sessions.closeAll(), queues.close()]));
   });
 
-  const router = new LazyRouter(async () => {
+  const live = options.live?.(app, context, gate);
+  const complete = new OnDemand(async () => {
     const instance = Object.assign(createInstance(), { errorCounts: app.errorCounts, unsent });
     await addHooks(instance);
-    return instance;
-  }, errors);
-  apiAreas(router, context, options, gate);
-  const extend = options.live?.(app, context, gate, router);
-  unversionedAreas(router, context, options);
-  const allRoutes = async () => (await router.inspect()).routes;
+    const { allRoutes } = await import("./routes/all-routes.ts");
+    await instance.register(allRoutes, { liveRoutes: await live?.routes() });
+    await instance.ready();
+    return { instance, table: new RouteTable(instance.routes) };
+  });
+
+  const loadRoutes = async () => (await complete.load()).instance.routes;
 
   async function addHooks(instance: FastifyInstance): Promise<void> {
-    instance.decorate("allRoutes", allRoutes);
+    instance.decorate("context", context);
+    instance.decorate("gate", gate);
+    instance.decorate("apiOptions", options);
+    instance.decorate("allRoutes", loadRoutes);
+    instance.decorate("routeTable", async () => (await complete.load()).table);
+    instance.addHook("onRoute", completeDeclaration);
+    exposeClientUrl(instance, context.pathPrefix);
     bindCallers(instance, cluster, context, services, sharedTails, visibilities);
 
-    // Routes validate their own bodies and headers. Those schemas are only for OpenAPI here. If a validator returned
-    // the headers, Fastify would copy them at each later access.
-    instance.setValidatorCompiler(({ schema, httpPart }) =>
-      httpPart === "body" || httpPart === "headers"
-        ? () => true
-        : parameterParser(schema, (httpPart ?? "querystring") as ParameterLocation),
-    );
+    acceptJsonBodies(instance);
     instance.setSerializerCompiler(() => (data) => `${JSON.stringify(data)}\n`);
     instance.setReplySerializer((data) => `${JSON.stringify(data)}\n`);
-    // Bodies are passed as streams, which each route reads with its own limit.
-    instance.addContentTypeParser("*", (_request, payload, done) => done(null, payload));
-    setErrorReplies(instance, router.table.load, context.errors);
+    setErrorReplies(instance, context.errors);
     abortFailedStreams(instance, context.errors);
 
-    instance.addHook("onRoute", (route) => {
-      route.schema ??= {};
-      route.schema.querystring ??= EMPTY_QUERY;
-    });
     addPrefix(instance, context.pathPrefix);
     if (options.clusters !== undefined) dispatchToClusters(instance, options.clusters, app);
     // Before the guard, which may reject an upgrade: the code that closes the socket must know about the upgrade.
@@ -184,7 +199,6 @@ export async function httpApi(
     guardRequests(instance, {
       access: options.guard,
       security: options.security,
-      pageTokenRoutes: PAGE_TOKEN_ROUTES.api,
       hasStartupToken: (headers) => context.guard.mayControl(headers),
       reject: sendProblem,
       rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,
@@ -210,23 +224,45 @@ export async function httpApi(
       // That of a second cluster is /clusters/NAME, without which a request would reach the first.
       rootOf: () => context.pathPrefix,
     });
-    auditRoutes(instance, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }), AUDIT_EXEMPTIONS);
+    auditRoutes(instance, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }));
     reloadBeforeChanges(instance);
     lingerBeforeClose(instance);
     chargeResponses(instance);
     instance.addHook("onResponse", countRequest);
     if (options.faults !== undefined) injectRouteFaults(instance, options.faults);
-    extend?.(instance);
+    live?.decorate(instance);
   }
 
   await addHooks(app);
-  await router.registerEager(app);
+  await app.register(startRoutes, { socketRoutes: live?.socketRoutes });
   // A proxy may already have stripped the prefix, so a prefix that matches an API path would be stripped twice.
   const [, first = ""] = withoutCluster(`${context.pathPrefix}/`).split("/");
-  if (first !== "" && (await router.table.load()).hasSegment(first))
+  if (first !== "" && (await app.routeTable()).hasSegment(first))
     throw new Error(`the path prefix ${context.pathPrefix} conflicts with an API path; choose a different prefix`);
-  return (request, response) => {
+
+  return function passOn(request: IncomingMessage & { originalUrl?: string }, response): void {
     if (closing.signal.aborted) response.setHeader("connection", "close");
-    router.route(request, response);
+    if (complete.value !== undefined) {
+      // That instance rewrites the URL again.
+      request.url = request.originalUrl;
+      return complete.value.instance.routing(request, response);
+    }
+    complete
+      .load()
+      // A handler would wait for the `close` event of a connection that has closed in the meantime.
+      .then(() => request.socket.destroyed || passOn(request, response))
+      .catch((error: unknown) => {
+        errors.take("answer", "loading the routes of the HTTP API", error);
+        response.writeHead(500, { "content-type": "application/problem+json", connection: "close" });
+        response.end(problemText(LOAD_FAILED), () => request.socket.end?.());
+      });
   };
+}
+
+/** A route must name its permission, and takes no query parameters unless it declares them. */
+function completeDeclaration(route: RouteOptions): void {
+  if (route.config?.permission === undefined)
+    throw new Error(`the route ${String(route.method)} ${route.url} has no permission; set config.permission`);
+  route.schema ??= {};
+  route.schema.querystring ??= EMPTY_QUERY;
 }

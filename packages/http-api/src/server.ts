@@ -8,7 +8,7 @@ import { afterReply, abortBody } from "./body/read-body.ts";
 import { problemText, sendProblem } from "./errors/error-reply.ts";
 import { toProblem } from "./errors/to-problem.ts";
 import type { HttpApiOptions } from "./options.ts";
-import { withoutPrefix } from "./http/path-prefix.ts";
+import { routedUrl } from "./http/client-url.ts";
 import { httpApi } from "./plugin.ts";
 import { parseQueryString } from "./http/query-string.ts";
 import { requestId } from "./http/request-id.ts";
@@ -17,15 +17,15 @@ import { isUpgrade } from "./http/upgrade.ts";
 /** Creates a server with the HTTP API registered. It is not listening yet. */
 export async function createHttpServer(options: HttpApiOptions): Promise<FastifyInstance> {
   const { pathPrefix = "", security } = options;
-  const app = createInstance(pathPrefix, security, (request, response) => routeLazily(request, response));
+  const app = createInstance(pathPrefix, security, (request, response) => passOn(request, response));
   closeSilentConnections(app);
-  const routeLazily: RequestListener = await httpApi(app, () => createInstance(pathPrefix), options);
+  const passOn: RequestListener = await httpApi(app, () => createInstance(pathPrefix), options);
   return app;
 }
 
 function createInstance(pathPrefix: string, security?: HttpApiOptions["security"], defaultRoute?: RequestListener) {
   return createServer({
-    rewriteUrl: ({ url = "/" }) => withoutPrefix(url, pathPrefix),
+    rewriteUrl: ({ url = "/" }) => routedUrl(url, pathPrefix),
     security,
     genReqId: requestId,
     http: { shouldUpgradeCallback: (request) => isUpgrade(request, pathPrefix) },
@@ -38,7 +38,7 @@ function createInstance(pathPrefix: string, security?: HttpApiOptions["security"
     clientErrorHandler: rejectSocket,
     // Fastify's own 503 has no CORS headers and closes an EventSource permanently, so `httpApi` sends the response.
     return503OnClosing: false,
-    // No plugin waits for I/O, and a process may be frozen while it loads an area.
+    // No plugin waits for I/O, and a process may be frozen while it loads its routes.
     pluginTimeout: 0,
   });
 }

@@ -225,7 +225,7 @@ test("every response has the security headers, and the guard runs first", async 
 
 test("in the OpenAPI document, every error is problem+json and every list has a cursor", async () => {
   const h = await serve({
-    live: () => () => {},
+    live: () => ({ decorate() {}, routes: async () => async () => {} }),
   });
   const { json } = await h.send("GET", "/openapi.json");
   expect(json["openapi"]).toBe("3.1.0");

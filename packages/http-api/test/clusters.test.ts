@@ -93,10 +93,17 @@ test("each cluster applies its own guard, and counts its own requests", async ()
 
 test("WebSockets go to the cluster that their path names", async () => {
   const { app } = await sideBySide(new MemoryEngine(), {
-    live(_app, _context, _gate, router) {
-      router.add(/ws/, (routes) => routes.get("/ws", { wsHandler: (socket) => socket.send("prod") }, () => ""));
-      return () => {};
-    },
+    live: () => ({
+      decorate() {},
+      routes: async () => async (scope) =>
+        void scope.route({
+          method: "GET",
+          url: "/ws",
+          config: { permission: "public" },
+          wsHandler: (socket) => socket.send("prod"),
+          handler: () => "",
+        }),
+    }),
   });
   const base = await app.listen({ port: 0, host: "127.0.0.1" });
   const socket = new WebSocket(`${base.replace("http", "ws")}/clusters/prod/v1/ws`, WS_SUBPROTOCOL);

@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
-import { PAGE_TOKEN_ROUTES, routeName } from "@vitrine/http-server";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { liveEndpoints } from "../src/index.ts";
@@ -88,7 +87,7 @@ test("event streams and sockets are open to the same pages", async () => {
 test("every route is behind the guard", async () => {
   const { app } = await serve();
   const routes = await app.allRoutes();
-  expect(routes).toContainEqual(expect.objectContaining({ method: "PUT", url: "/v1/topics/:topic" }));
+  expect(routes).toContainEqual(expect.objectContaining({ method: "PUT", url: "/topics/:topic" }));
   for (const { method, url } of routes) {
     const { statusCode } = await app.inject({ method: method as "GET", url, headers: { host: "other.test" } });
     expect([method, url, statusCode]).toEqual([method, url, 421]);
@@ -127,7 +126,7 @@ test("HS11: without security, a records-only origin reaches only the listed rout
   expect((await send("GET", "/topics/orders/values", undefined, page)).text).toContain("first");
   const denied = (await app.allRoutes())
     .filter(({ method, config }) => config.permission !== "public" || !["GET", "HEAD"].includes(method))
-    .filter(({ method, url }) => method !== "HEAD" && !PAGE_TOKEN_ROUTES.api.has(routeName(method, url)))
+    .filter(({ method, config }) => method !== "HEAD" && !config.openTo?.includes("page-token"))
     .map(({ method, url }) => `${method} ${url}`);
   expect(denied).toContain("DELETE /topics/:topic");
   for (const route of [

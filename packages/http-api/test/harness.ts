@@ -1,4 +1,5 @@
 /** A server on the memory engine. Finite requests are injected; streams use a real socket. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, InjectOptions } from "fastify";
 import { afterFile } from "../../../e2e/tools/runner/file-cleanup.ts";
@@ -39,6 +40,11 @@ function shapeOf(value: unknown, depth = 2): unknown {
   if (typeof value === "function") return "function";
   if (typeof value !== "object" || value === null) return value;
   return depth === 0 ? "object" : Object.entries(value).map(([name, member]) => [name, shapeOf(member, depth - 1)]);
+}
+
+/** A server with further routes, which take the place of the live views. */
+export async function serveRoutes(plugin: FastifyPluginAsyncTypebox, options: Partial<HttpApiOptions> = {}) {
+  return (await serve({ ...options, live: () => ({ decorate() {}, routes: async () => plugin }) })).app;
 }
 
 export async function serve({

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { CLIENT_FRAMES, CLOSE, type SessionReply } from "@vitrine/api";
 import { verifyClaims } from "@vitrine/security/authentication";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
-import { PAGE_TOKEN_ROUTES, pageTokenLiveDenial, UNSECURED } from "@vitrine/http-server";
+import { pageTokenLiveDenial, UNSECURED } from "@vitrine/http-server";
 import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
@@ -84,7 +84,10 @@ async function connect(headers: Record<string, string>): Promise<TestSocket> {
 
 const pathOf = (route: string, topic: string) =>
   route.split(" ")[1]!.replace(":topic", topic).replace(":partition", "0");
-const routesLike = (pattern: RegExp) => [...PAGE_TOKEN_ROUTES.keyLimited].filter((route) => pattern.test(route));
+const keyLimitedRoutes = (await app.allRoutes()).flatMap(({ method, url, config }) =>
+  method !== "HEAD" && config.openTo?.includes("key-limited-token") ? `${method} ${url}` : [],
+);
+const routesLike = (pattern: RegExp) => keyLimitedRoutes.filter((route) => pattern.test(route));
 const READS = routesLike(/^GET .*\/(records|values)$|\/read$/);
 const SEARCHES = routesLike(/\/search$/);
 const SINGLE_READS = routesLike(/:offset/);
@@ -95,12 +98,12 @@ test("HS9 every route and frame that accepts the token is tested here, or has no
   // keys.test.ts covers these.
   for (const route of routesLike(/\/keys\//)) tested.add(route);
   expect(routesLike(/./).filter((route) => !tested.has(route))).toEqual([
-    "GET /ws",
-    // It runs the same frames, and page-sessions.test.ts checks them on both transports.
-    "POST /frames",
-    "GET /live",
     "GET /topics",
     "GET /topics/:topic",
+    "GET /live",
+    // It runs the same frames, and page-sessions.test.ts checks them on both transports.
+    "POST /frames",
+    "GET /ws",
   ]);
   const identity = { ...UNSECURED, method: "page-token", recordLimit: { grants: [] } } as const;
   const frames = Object.keys(CLIENT_FRAMES) as (keyof typeof CLIENT_FRAMES)[];

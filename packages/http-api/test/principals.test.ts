@@ -80,7 +80,7 @@ const app = await createHttpServer({
   followRecords: broker.observer,
 });
 const getRoutes = (await app.allRoutes()).flatMap(({ method, url }) =>
-  method === "GET" && !url.startsWith("/v1") ? [url] : [],
+  method === "GET" && url !== "/v1" ? [url] : [],
 );
 const base = await app.listen({ port: 0, host: "127.0.0.1" });
 const { port } = app.server.address() as AddressInfo;

@@ -67,10 +67,8 @@ const HARMLESS = [
 ];
 
 /** These read or forward a body that they do not declare, or remove nothing. */
-const SKIPPED = /^POST \/(tickets|brokers|.*\/leader|sql\/\*|.*\/:receipt\/\w+)$|^DELETE \/session$|^\w+ \/services\//;
-const routes = (await site.app.allRoutes()).filter(
-  ({ method, url }) => !/GET|HEAD/.test(method) && !url.startsWith("/v1/"),
-);
+const SKIPPED = /^POST \/(tickets|brokers|.*\/leader|sql\/\*)$|^DELETE \/session$|^\w+ \/services\//;
+const routes = (await site.app.allRoutes()).filter(({ method }) => !/GET|HEAD/.test(method));
 const guarded = routes.filter(({ config }) => config.hasBodyGuard);
 
 test("every route that can change something declares a body, or is guarded (HS15)", () => {

@@ -14,14 +14,10 @@ function serve(identity: Identity) {
   const entries: { actor: Actor; name: string | undefined }[] = [];
   const security = { authenticate: () => identity };
   guardRequests(app, { access: {}, security, reject: (reply, { status }) => void reply.code(status).send() });
-  auditRoutes(
-    app,
-    (actor) => ({ noteAction: (_type, [change]) => void entries.push({ actor, name: change?.name }) }),
-    new Set(["POST /exempt"]),
-  );
+  auditRoutes(app, (actor) => ({ noteAction: (_type, [change]) => void entries.push({ actor, name: change?.name }) }));
   const options = { config: { permission: { checkedBy: "nothing" } } };
   app.route({ ...options, method: ["GET", "POST"], url: "/new/:name", handler: () => "" });
-  app.post("/exempt", options, () => "");
+  app.post("/exempt", { config: { ...options.config, audit: "none" } }, () => "");
   app.post("/failed", options, (_request, reply) => reply.code(409).send());
   app.post("/hijacked", options, (_request, reply) => void reply.hijack().raw.end());
   app.post("/unchanged", options, (request) => {

@@ -1,11 +1,17 @@
-/** Gives every route that can change something an audit log entry, unless its server exempts it (HS4, HS5). */
+/** Gives every route that can change something an audit log entry, unless it opts out (HS4, HS5). */
 import type { ActionChange, ActionType, Actor } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { actorOf } from "./actor.ts";
-import { READ_METHODS, routeName } from "./route-name.ts";
+import { READ_METHODS } from "./route-name.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
+    /**
+     * By default, a successful change gets an entry with its method and path. `detailed`: the controller, a handler or
+     * a service records the values that changed instead. `none`: the route is not administrative, because it handles
+     * records, jobs or sessions, or changes nothing.
+     */
+    readonly audit?: "detailed" | "none";
     /** Set by `auditRoutes`, for the test that enumerates routes. */
     hasDefaultAudit?: true;
   }
@@ -19,15 +25,13 @@ const PATH_CHARACTERS_MAX = 300;
 const audited = new WeakMap<FastifyRequest, { readonly log: ReturnType<AuditLog>; isRecorded: boolean }>();
 
 /** Call it before adding routes. Exempt routes get no hooks, so they cost nothing. */
-export function auditRoutes(app: FastifyInstance, logOf: AuditLog, exempt: ReadonlySet<string> = new Set()): void {
-  const isAudited = (method: string, url = "") => !READ_METHODS.has(method) && !exempt.has(routeName(method, url));
+export function auditRoutes(app: FastifyInstance, logOf: AuditLog): void {
   // The socket no longer has an address once the client has disconnected.
   const begin = async (request: FastifyRequest) => {
-    if (isAudited(request.method, request.routeOptions.url))
-      audited.set(request, { log: logOf(actorOf(request)), isRecorded: false });
+    if (!READ_METHODS.has(request.method)) audited.set(request, { log: logOf(actorOf(request)), isRecorded: false });
   };
   app.addHook("onRoute", (route) => {
-    if (![route.method].flat().some((method) => isAudited(method, route.url))) return;
+    if (route.config?.audit !== undefined || [route.method].flat().every((method) => READ_METHODS.has(method))) return;
     (route.config ??= {}).hasDefaultAudit = true;
     route.onRequest = [route.onRequest ?? [], begin].flat();
     // Only `onSend` runs if the client has disconnected, and only `onResponse` for a hijacked reply.

@@ -186,7 +186,7 @@ const CHARGE = Symbol("charge");
 type ChargedRequest = IncomingMessage & { [CHARGE]?: number };
 
 /**
- * Call this in a route's handler, before parsing. The charge lasts until the handler ends, not until the connection
+ * Call this before parsing a body. The charge lasts until the handler ends, not until the connection
  * closes, because a write continues without its client. Returns a promise only if the request must wait.
  */
 export function chargeRequest(request: ChargedRequest, body: Expansion): Promise<void> | undefined {

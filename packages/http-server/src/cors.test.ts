@@ -1,14 +1,21 @@
 import type { FastifyRequest } from "fastify";
 import { expect, test } from "vitest";
-import { corsHeaders, preflightHeaders } from "./cors.ts";
+import { collectBeaconPaths, corsHeaders, preflightHeaders } from "./cors.ts";
 import { accessRules } from "./host-and-origin.ts";
+import { createServer } from "./server.ts";
 
 const origin = "https://shop.test";
 const [METHOD, HEADERS] = ["access-control-request-method", "access-control-request-headers"] as const;
 
+const app = createServer({});
+const beaconPaths = collectBeaconPaths(app);
+for (const path of ["/topics/:topic/records", "/topics/:topic/partitions/:partition/values"])
+  app.post(path, { config: { acceptsBeacons: true } }, () => "");
+app.post("/topics/:topic/records/read", () => "");
+
 test.each([
   ["POST", "/topics/orders/records", {}, true],
-  ["POST", "/v1/topics/orders/partitions/12/values?key=a", {}, true],
+  ["POST", "/topics/orders/partitions/12/values?key=a", {}, true],
   ["OPTIONS", "/topics/a/records", { [METHOD]: "POST", [HEADERS]: "content-type" }, true],
   ["OPTIONS", "/topics/a/records", { [METHOD]: "POST", [HEADERS]: "authorization" }, false],
   ["GET", "/topics/a/records", {}, false],
@@ -16,7 +23,7 @@ test.each([
   ["POST", "/sql?/topics/a/records", {}, false],
 ])("%s %s with %j allows credentials: %s (HS12)", (method, url, headers, isBeacon) => {
   const request = { method, url, headers: { origin, ...headers } } as FastifyRequest;
-  expect(corsHeaders(accessRules({ allowedOrigins: [origin] }), request)).toEqual({
+  expect(corsHeaders(accessRules({ allowedOrigins: [origin] }), request, beaconPaths)).toEqual({
     vary: "Origin",
     "access-control-allow-origin": origin,
     "access-control-expose-headers": "*",

@@ -5,22 +5,42 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { readOrigin } from "@vitrine/api";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type AccessRules, originRuleFor } from "./host-and-origin.ts";
 
 /** The longest that browsers cache a preflight. If an origin is no longer allowed, the request itself is rejected. */
 const PREFLIGHT_MAX_AGE_S = 7_200;
 
-const WRITE_PATH = /^(?:\/v1)?\/topics\/[^/?]+(?:\/partitions\/\d+)?\/(?:records|values)(?:\?|$)/;
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** A page may POST to this route with `navigator.sendBeacon`. */
+    readonly acceptsBeacons?: true;
+  }
+}
+
 /** HS12: `sendBeacon` cannot omit cookies, and sends no JSON unless they are allowed. The server still ignores them. */
 const BEACON_HEADERS = { "access-control-allow-credentials": "true", "cross-origin-resource-policy": "cross-origin" };
 
+/** A preflight request has no route, so these routes are recognized by their paths, as they are added. */
+export function collectBeaconPaths(app: FastifyInstance): readonly RegExp[] {
+  const paths: RegExp[] = [];
+  app.addHook("onRoute", ({ url, config }) => {
+    if (config?.acceptsBeacons) paths.push(new RegExp(`^${url.replaceAll(/:\w+/g, "[^/?]+")}(?:\\?|$)`));
+  });
+  return paths;
+}
+
 /** Headers for every response of a server that allows other origins. */
-export function corsHeaders(rules: AccessRules, request: FastifyRequest): Readonly<Record<string, string>> {
+export function corsHeaders(
+  rules: AccessRules,
+  request: FastifyRequest,
+  beaconPaths: readonly RegExp[],
+): Readonly<Record<string, string>> {
   const { origin } = request.headers;
   if (origin === undefined || originRuleFor(rules, origin) === undefined) return { vary: "Origin" };
   const headers = { vary: "Origin", "access-control-allow-origin": origin, "access-control-expose-headers": "*" };
-  return mayBeBeacon(request) ? { ...headers, ...BEACON_HEADERS } : headers;
+  const isBeacon = mayBeBeacon(request) && beaconPaths.some((path) => path.test(request.url));
+  return isBeacon ? { ...headers, ...BEACON_HEADERS } : headers;
 }
 
 /**
@@ -36,9 +56,9 @@ export function explainRejectedOrigin(reply: FastifyReply): void {
   if (raw.httpVersionMajor === 1) reply.raw.statusMessage = advice;
 }
 
-function mayBeBeacon({ method, url, headers }: FastifyRequest): boolean {
+function mayBeBeacon({ method, headers }: FastifyRequest): boolean {
   const { "access-control-request-method": requested = method, "access-control-request-headers": names } = headers;
-  return requested === "POST" && (names === undefined || names === "content-type") && WRITE_PATH.test(url);
+  return requested === "POST" && (names === undefined || names === "content-type");
 }
 
 /**

@@ -74,12 +74,12 @@ test("the console's errors are normal, and those of a forwarded request are not 
 test("each error response is counted once, with its sender", async () => {
   const app = createServer({});
   guardRequests(app, { access: {}, reject: (reply, { status }) => void reply.code(status).send() });
-  app.put<{ Params: { topic: string } }>("/v1/:topic", (request, reply) => {
+  app.put<{ Params: { topic: string } }>("/:topic", (request, reply) => {
     if (request.params.topic === "specific") countError(request, { status: 422 });
     return reply.code(request.params.topic === "valid" ? 200 : 400).send();
   });
   for (const topic of ["valid", "plain", "specific"])
-    await app.inject({ method: "PUT", url: `/v1/${topic}`, headers: { "user-agent": "curl" } });
+    await app.inject({ method: "PUT", url: `/${topic}`, headers: { "user-agent": "curl" } });
   await app.inject({ url: "/secret", headers: { host: "other.test" } });
   const sender = {
     client_id: "curl",

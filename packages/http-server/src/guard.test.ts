@@ -5,6 +5,7 @@ import { authorizerOfRules, permissionsOf } from "@vitrine/security";
 import type { InjectOptions } from "fastify";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type GuardOptions, guardRequests } from "./guard.ts";
+import { PAGES } from "./page-tokens.ts";
 import { ADMINISTRATOR_ONLY, PROCESS_CONTROL, UNSECURED } from "./security.ts";
 import { createServer } from "./server.ts";
 
@@ -146,7 +147,8 @@ test("a signed-out caller has no permissions, and the start-up token only contro
 
 test("a records-only origin is limited on a server without security (HS11)", async () => {
   const app = serve({ access: { allowedOrigins: [PAGE] } });
-  app.get("/topics/:topic", { config: { permission: [{ operation: "READ", on: "TOPIC", param: "topic" }] } }, () => "");
+  const permission = [{ operation: "READ", on: "TOPIC", param: "topic" }] as const;
+  app.get("/topics/:topic", { config: { permission, openTo: PAGES } }, () => "");
   for (const [url, status] of [
     ["/topics/a", 200],
     ["/topics/_schemas", 403],

@@ -6,7 +6,7 @@ import { Authorizer, permissionsOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { followAllowedHosts } from "./allowed-hosts-file.ts";
 import { firstDenial } from "./authorize-route.ts";
-import { corsHeaders, explainRejectedOrigin, preflightHeaders } from "./cors.ts";
+import { collectBeaconPaths, corsHeaders, explainRejectedOrigin, preflightHeaders } from "./cors.ts";
 import { countRejection } from "./count-errors.ts";
 import { type AccessOptions, accessRules, checkHostAndOrigin, isRecordsOnlyPage } from "./host-and-origin.ts";
 import { pageTokenRouteDenial, recordsOnlyRouteDenial } from "./page-tokens.ts";
@@ -37,8 +37,6 @@ export interface GuardOptions {
   readonly access: AccessOptions;
   /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
   readonly security?: HttpSecurity | undefined;
-  /** This server's entry of `PAGE_TOKEN_ROUTES`. Absent: page tokens reach only public routes. */
-  readonly pageTokenRoutes?: ReadonlySet<string>;
   /** Set on a server with process control. The token is accepted only by routes that declare `PROCESS_CONTROL`. */
   readonly hasStartupToken?: (headers: IncomingHttpHeaders) => boolean;
   /** Sends a rejection in the server's error format. */
@@ -94,6 +92,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     const stop = followAllowedHosts(access.allowedHostsFile, (changes) => (rules = accessRules(access, changes)));
     app.addHook("onClose", async () => stop());
   }
+  const beaconPaths = collectBeaconPaths(app);
   app.decorateRequest("identity");
   app.decorateRequest("principal");
   app.decorateRequest("authenticationFailure", null);
@@ -112,8 +111,8 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     if (isRecordsOnly && !isRejected) request.identity = { ...request.identity, isRecordsOnly };
     request.principal = request.identity.principal;
     const denial = isRecordsOnly
-      ? (recordsOnlyRouteDenial(request) ?? routeDenial(request, options))
-      : security && routeDenial(request, options);
+      ? (recordsOnlyRouteDenial(request) ?? routeDenial(request))
+      : security && routeDenial(request);
     if (denial) return reject(reply, denial);
     if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
     const unsupported = unsupportedPrecondition(request);
@@ -125,7 +124,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     // Browsers send Origin with every POST. Other clients ignore these headers, so their writes need not pay for them.
     if (method === "POST" && headers.origin === undefined) reply.header("x-content-type-options", "nosniff");
     else reply.headers(SECURITY_HEADERS);
-    if (rules.origins.length > 0) reply.headers(corsHeaders(rules, request));
+    if (rules.origins.length > 0) reply.headers(corsHeaders(rules, request, beaconPaths));
     const problem = checkHostAndOrigin(rules, { method, headers, upgrade: offersWebSocket?.(request.raw) ?? false });
     if (problem?.status === 403) {
       countRejection(request, problem);
@@ -144,11 +143,11 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
   });
 }
 
-function routeDenial(request: FastifyRequest, { pageTokenRoutes }: GuardOptions): Problem | null {
+function routeDenial(request: FastifyRequest): Problem | null {
   const { permission } = request.routeOptions.config;
   if (permission === undefined) return request.is404 ? null : UNDECLARED;
   if (permission === "public") return null;
-  const denial = pageTokenRouteDenial(request, pageTokenRoutes);
+  const denial = pageTokenRouteDenial(request);
   return denial ?? ("checkedBy" in permission ? null : firstDenial(request, permission));
 }
 

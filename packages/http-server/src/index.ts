@@ -15,8 +15,8 @@ export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-
 export { jsonExpansion, parsedHeapBytes } from "./json-expansion.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { acceptedType, acceptsGzip } from "./negotiation.ts";
-export { PAGE_TOKEN_ROUTES, pageTokenHeaders, pageTokenLiveDenial, URL_TOKEN_ROUTES } from "./page-tokens.ts";
-export { routeName } from "./route-name.ts";
+export { KEY_LIMITED_PAGES, PAGES, pageTokenHeaders, pageTokenLiveDenial, URL_TOKEN_PAGES } from "./page-tokens.ts";
+export { READ_METHODS } from "./route-name.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";
 export { guardTlsPort, HANDSHAKE_MS } from "./tls-port.ts";
 export {

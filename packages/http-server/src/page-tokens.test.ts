@@ -1,12 +1,12 @@
 import type { FastifyRequest } from "fastify";
 import { expect, test } from "vitest";
 import {
-  PAGE_TOKEN_ROUTES,
+  KEY_LIMITED_PAGES,
+  PAGES,
   pageTokenHeaders,
   pageTokenLiveDenial,
   pageTokenRouteDenial,
   recordsOnlyRouteDenial,
-  URL_TOKEN_ROUTES,
 } from "./page-tokens.ts";
 import { type Identity, UNSECURED } from "./security.ts";
 
@@ -29,44 +29,18 @@ const admitted = (denials: Record<string, unknown>) =>
     .filter((name) => !denials[name])
     .join(" ");
 
-// keys: a key-limited token; page: another page token; origin: a records-only origin; url: a token in the URL;
-// sql and registry: a page token at that service.
 test.each([
-  ["{GET,POST} /topics/:topic{,/partitions/:partition}/{records,values}", "keys page origin url"],
-  ["GET /topics/:topic/partitions/:partition/records/:offset{,/value}", "keys page origin url"],
-  ["GET /live", "keys page origin url"],
-  ["{GET /ws,POST /frames,HEAD /v1/topics}", "keys page origin"],
-  ["GET /topics/:topic{,/latest,/search}", "keys page origin"],
-  ["POST /topics/:topic/{records/read,values/read,search}", "keys page origin"],
-  ["POST /topics/:topic/{decode,encode}", "page origin"],
-  ["GET /groups", "page origin"],
-  ["GET /groups/:group{,/lag,/offsets,/members,/members/:member/records}", "page origin"],
-  ["{POST /groups/:group/members,DELETE /groups/:group/members/:member}", "page origin"],
-  ["POST /groups/:group/members/:member/commit", "page origin"],
-  ["POST /queues/:queue/{receive,acknowledge}", "page origin"],
-  ["POST /queues/:queue/jobs/:receipt/{accept,release,reject,extend,return}", "page origin"],
-  ["GET /sql/tables/:name/changes", "page origin url sql"],
-  ["{POST /sql,POST /sql/check,GET /sql/catalog,GET /sql/topics/:topic/columns}", "page sql"],
-  ["{GET /services/:name,GET /sql,POST /sql}/*", "page"],
-  ["GET {,/sql}/{info,ws/query}", "sql"],
-  ["POST {,/sql}/{query,query-stream,close-query,inserts-stream,ksql}", "sql"],
-  ["GET /schemas/{ids/:id,ids/:id/schema,guids/:guid}", "registry"],
-  ["GET /subjects/:subject/versions{,/:version,/:version/schema}", "registry"],
-  ["{PUT,DELETE} /{topics/:topic,topics/:topic/records,groups/:group,queues/:queue}", ""],
-  ["POST /{groups/:group/offsets/reset,subjects/:subject/versions,services/:name/*}", ""],
-])("%s is open to: %s (HS1, HS9, HS11)", (pattern, expected) => {
-  const { api, sql, registry } = PAGE_TOKEN_ROUTES;
-  for (const route of expand(pattern)) {
-    const denials = {
-      keys: pageTokenRouteDenial(requestOf(route, KEY_LIMITED), api),
-      page: pageTokenRouteDenial(requestOf(route, PAGE), api),
-      origin: recordsOnlyRouteDenial(requestOf(route)),
-      url: !URL_TOKEN_ROUTES.has(route),
-      sql: pageTokenRouteDenial(requestOf(route, PAGE), sql),
-      registry: pageTokenRouteDenial(requestOf(route, PAGE), registry),
-    };
-    expect(admitted(denials), route).toBe(expected);
-  }
+  [undefined, ""],
+  [["page-token"], "page"],
+  [PAGES, "page origin"],
+  [KEY_LIMITED_PAGES, "keys page origin"],
+])("a route with openTo %j is open to: %s (HS1, HS9, HS11)", (openTo, expected) => {
+  const denials = {
+    keys: pageTokenRouteDenial(requestOf("GET /a", KEY_LIMITED, {}, { openTo })),
+    page: pageTokenRouteDenial(requestOf("GET /a", PAGE, {}, { openTo })),
+    origin: recordsOnlyRouteDenial(requestOf("GET /a", UNSECURED, {}, { openTo })),
+  };
+  expect(admitted(denials)).toBe(expected);
 });
 
 test.each([

@@ -1,5 +1,5 @@
 /**
- * Everything that a page token (HS1 to HS3) or a records-only origin (HS11) may use. A scope alone allows too much:
+ * What a page token (HS1 to HS3) or a records-only origin (HS11) may use. A scope alone allows too much:
  * WRITE on a topic also registers its schemas, and READ on a group also resets its offsets or purges its queue.
  */
 import { type CLIENT_FRAMES, httpProblem, type Problem, type ViewSpec } from "@vitrine/api";
@@ -8,109 +8,24 @@ import type { FastifyRequest } from "fastify";
 import { READ_METHODS, routeName } from "./route-name.ts";
 import type { Identity } from "./security.ts";
 
-const KSQL_ROUTES = [
-  "GET /info",
-  "POST /query",
-  "POST /query-stream",
-  "GET /ws/query",
-  "POST /close-query",
-  "POST /inserts-stream",
-  "POST /ksql",
-];
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** The callers in web pages that may use the route. By default, none may. */
+    readonly openTo?: readonly PageCaller[];
+  }
+}
 
-const TABLE_CHANGES = "GET /sql/tables/:name/changes";
+/**
+ * A `key-limited-token` is a page token with keys or a subject. A route that is open to it must apply
+ * `Identity.recordLimit`, or have no access to records, and must not forward the request (HS9). A `url-token` is in the
+ * query: GET reads records with it, and POST writes them.
+ */
+type PageCaller = "page-token" | "key-limited-token" | "url-token" | "records-only-origin";
 
-/** The SQL service rejects the statements that change its catalog (XC18). */
-const SQL_ROUTES = [
-  "POST /sql",
-  "POST /sql/check",
-  "GET /sql/catalog",
-  "GET /sql/topics/:topic/columns",
-  TABLE_CHANGES,
-];
-
-/** HS9: each of these applies `Identity.recordLimit`, or has no access to records. None forwards the request. */
-const KEY_LIMITED_ROUTES = [
-  "GET /ws",
-  "POST /frames",
-  "GET /live",
-  "GET /topics",
-  "GET /topics/:topic",
-  "GET /topics/:topic/records",
-  "GET /topics/:topic/values",
-  "POST /topics/:topic/records/read",
-  "POST /topics/:topic/values/read",
-  "GET /topics/:topic/partitions/:partition/records",
-  "GET /topics/:topic/partitions/:partition/values",
-  "POST /topics/:topic/records",
-  "POST /topics/:topic/values",
-  "GET /topics/:topic/latest",
-  "GET /topics/:topic/keys/:key",
-  "PUT /topics/:topic/keys/:key",
-  "PATCH /topics/:topic/keys/:key",
-  "DELETE /topics/:topic/keys/:key",
-  "GET /topics/:topic/search",
-  "POST /topics/:topic/search",
-  "POST /topics/:topic/partitions/:partition/records",
-  "POST /topics/:topic/partitions/:partition/values",
-  "GET /topics/:topic/partitions/:partition/records/:offset",
-  "GET /topics/:topic/partitions/:partition/records/:offset/value",
-];
-
-const RECORD_ROUTES = [
-  ...KEY_LIMITED_ROUTES,
-  "POST /topics/:topic/decode",
-  "POST /topics/:topic/encode",
-  "GET /groups",
-  "GET /groups/:group",
-  "GET /groups/:group/lag",
-  "GET /groups/:group/offsets",
-  "GET /groups/:group/members",
-  "POST /groups/:group/members",
-  "GET /groups/:group/members/:member/records",
-  "POST /groups/:group/members/:member/commit",
-  "DELETE /groups/:group/members/:member",
-  "POST /queues/:queue/topic",
-  "POST /queues/:queue/receive",
-  "POST /queues/:queue/acknowledge",
-  "POST /queues/:queue/jobs/:receipt/accept",
-  "POST /queues/:queue/jobs/:receipt/release",
-  "POST /queues/:queue/jobs/:receipt/reject",
-  "POST /queues/:queue/jobs/:receipt/extend",
-  "POST /queues/:queue/jobs/:receipt/return",
-];
-
-/** HS11. Without security, the SQL service would run any statement, so such a page can only watch tables. */
-const RECORDS_ONLY_ROUTES: ReadonlySet<string> = new Set([...RECORD_ROUTES, TABLE_CHANGES]);
-
-/** The routes that accept a token in the URL: GET to read records, and POST to write them. */
-export const URL_TOKEN_ROUTES: ReadonlySet<string> = new Set([
-  ...KEY_LIMITED_ROUTES.filter((route) => /\/(?:records|values|:offset|value)$/.test(route)),
-  "GET /live",
-  TABLE_CHANGES,
-]);
-
-/** By server. Kafka Connect has none. `keyLimited` is the part of `api` that accepts a key-limited token. */
-export const PAGE_TOKEN_ROUTES: Readonly<Record<"api" | "keyLimited" | "registry" | "sql", ReadonlySet<string>>> = {
-  keyLimited: new Set(KEY_LIMITED_ROUTES),
-  api: new Set([
-    ...RECORD_ROUTES,
-    ...SQL_ROUTES,
-    // Proxies: the service applies its own list.
-    "GET /services/:name/*",
-    "GET /sql/*",
-    "POST /sql/*",
-  ]),
-  registry: new Set([
-    "GET /schemas/ids/:id",
-    "GET /schemas/ids/:id/schema",
-    "GET /schemas/guids/:guid",
-    "GET /subjects/:subject/versions",
-    "GET /subjects/:subject/versions/:version",
-    "GET /subjects/:subject/versions/:version/schema",
-  ]),
-  sql: new Set([...SQL_ROUTES, ...KSQL_ROUTES, ...KSQL_ROUTES.map((route) => route.replace(" ", " /sql"))]),
-};
+/** For routes that handle records or jobs. Each of the next two lists includes the one before it. */
+export const PAGES: readonly PageCaller[] = ["page-token", "records-only-origin"];
+export const KEY_LIMITED_PAGES: readonly PageCaller[] = [...PAGES, "key-limited-token"];
+export const URL_TOKEN_PAGES: readonly PageCaller[] = [...KEY_LIMITED_PAGES, "url-token"];
 
 type LiveFeature = `frame ${keyof typeof CLIENT_FRAMES}` | `view ${ViewSpec["kind"]}`;
 
@@ -175,13 +90,12 @@ export function pageTokenHeaders(request: FastifyRequest): Readonly<Record<strin
   return hasPageToken(request) ? { [FORWARDED_HEADER]: "1" } : {};
 }
 
-export function pageTokenRouteDenial(request: FastifyRequest, allowed?: ReadonlySet<string>): Problem | null {
+export function pageTokenRouteDenial(request: FastifyRequest): Problem | null {
   if (!hasPageToken(request)) return null;
   const route = routeName(request.method, request.routeOptions.url ?? "");
-  if (allowed?.has(route) !== true) return notForPages(route);
-  return request.identity.recordLimit === undefined || PAGE_TOKEN_ROUTES.keyLimited.has(route)
-    ? null
-    : notForKeys(route);
+  const { openTo = [] } = request.routeOptions.config;
+  if (!openTo.includes("page-token")) return notForPages(route);
+  return request.identity.recordLimit === undefined || openTo.includes("key-limited-token") ? null : notForKeys(route);
 }
 
 export function recordsOnlyRouteDenial(request: FastifyRequest): Problem | null {
@@ -189,7 +103,7 @@ export function recordsOnlyRouteDenial(request: FastifyRequest): Problem | null 
   const { method, routeOptions } = request;
   if (routeOptions.config.permission === "public" && READ_METHODS.has(method)) return null;
   const route = routeName(method, routeOptions.url ?? "");
-  return RECORDS_ONLY_ROUTES.has(route) ? null : notForOrigin(route);
+  return routeOptions.config.openTo?.includes("records-only-origin") ? null : notForOrigin(route);
 }
 
 export function notForOrigin(feature: string): Problem {

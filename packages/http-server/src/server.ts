@@ -4,7 +4,12 @@ import type { Server as HttpsServer } from "node:https";
 import { createSecureContext, type SecureContext, type TlsOptions } from "node:tls";
 import type { TlsSource } from "@vitrine/security/certificates";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
-import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
+import Fastify, {
+  type FastifyContextConfig,
+  type FastifyHttpOptions,
+  type FastifyInstance,
+  type FastifySchema,
+} from "fastify";
 import { countErrorResponses } from "./count-errors.ts";
 import { hideUrlToken } from "./credentials.ts";
 import type { HttpSecurity } from "./security.ts";
@@ -22,6 +27,7 @@ export interface RegisteredRoute {
   /** The pattern, such as `/subjects/:subject`. */
   readonly url: string;
   readonly config: FastifyContextConfig;
+  readonly schema: FastifySchema | undefined;
 }
 
 export const CONNECTIONS_MAX = 10_000;
@@ -83,10 +89,10 @@ export function createServer({
   const routes: RegisteredRoute[] = [];
   app.decorate("routes", routes);
   app.addHook("onRoute", (route) => {
-    // Plugins' hooks run later, and may add to the same object.
-    const { method: methods, url } = route;
-    const config = (route.config ??= {});
-    for (const method of [methods].flat()) routes.push({ method, url, config });
+    // Later hooks add to this copy. Routes may share the original.
+    const { method: methods, url, schema } = route;
+    const config = (route.config = { ...route.config });
+    for (const method of [methods].flat()) routes.push({ method, url, config, schema });
   });
   return app;
 }

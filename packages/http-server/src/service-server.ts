@@ -11,7 +11,7 @@ import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 /** A service's access rules and authentication. */
 export type ServiceAccess = Pick<GuardOptions, "access" | "security">;
 
-interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite" | "pageTokenRoutes"> {
+interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite"> {
   /** The `error_code` of the guard's rejections, by HTTP status. Default: the status. */
   readonly errorCodes?: ReadonlyMap<number, number>;
   readonly bodyBytesMax: number;

@@ -212,7 +212,8 @@ function pluginRoutes(app: FastifyInstance, connectors: Connectors): void {
   app.get<Path<"plugin">>("/connector-plugins/:plugin/config", async ({ params }) =>
     unwrap(await connectors.settingsOf(params.plugin)).map(definitionBody),
   );
-  app.put<Path<"plugin">>("/connector-plugins/:plugin/config/validate", readingBody(), async ({ params, body }) => {
+  const validating = readingBody({ audit: "none" });
+  app.put<Path<"plugin">>("/connector-plugins/:plugin/config/validate", validating, async ({ params, body }) => {
     const config = readConfig(body);
     const { plugin, settings } = unwrap(await connectors.validate(params.plugin, config));
     const className = config.get("connector.class");

@@ -16,7 +16,6 @@ import { RestError } from "./rest-error.ts";
 import { connectRoutes, type ConnectRoutesOptions } from "./routes.ts";
 
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
-const NOT_AUDITED = new Set(["PUT /connector-plugins/:plugin/config/validate"]);
 
 export interface ConnectServerOptions extends ConnectRoutesOptions, ServiceAccess {
   /** Receives unexpected errors. The client gets status 500 with the error's message. */
@@ -43,7 +42,7 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
       request.body = parseBody(request.body, security !== undefined);
     },
   });
-  auditRoutes(app, (actor) => actingFor(worker.engine, actor), NOT_AUDITED);
+  auditRoutes(app, (actor) => actingFor(worker.engine, actor));
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
     if (request.is404) return sendNoRoute(request, reply);

@@ -12,8 +12,12 @@ export interface ClientHold {
   wait(isBlocked: () => boolean, withinMs?: number): Promise<boolean>;
 }
 
-/** Other reads describe the cluster itself, which an operator needs to see during a slow start. */
-const HELD_READS = /^(?:\/v1)?\/(?:topics|queues|groups|sql)\b/;
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** The route describes the cluster itself, which an operator needs to see during a slow start. */
+    readonly describesCluster?: true;
+  }
+}
 
 /** An `onRequest` hook. */
 export function afterHold(hold: ClientHold) {
@@ -22,7 +26,7 @@ export function afterHold(hold: ClientHold) {
     const isWrite = request.method !== "GET" && request.method !== "HEAD";
     const { topic = null } = request.params as { topic?: string };
     const isBlocked = () => hold.blocks(topic, isWrite);
-    if (!isBlocked() || !(isWrite || HELD_READS.test(request.routeOptions.url ?? ""))) return next();
+    if (!isBlocked() || request.routeOptions.config.describesCluster) return next();
     void hold.wait(isBlocked).then((isReleased) => (isReleased ? next() : void sendProblem(reply, heldProblem(hold))));
   };
 }

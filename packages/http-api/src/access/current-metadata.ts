@@ -3,18 +3,20 @@
  * a stale image would make this one look unnecessary or impossible.
  */
 import { checkTopicName } from "@vitrine/core";
-import { routeName } from "@vitrine/http-server";
+import { READ_METHODS } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { NOT_ADMINISTRATIVE } from "./audit-exemptions.ts";
 
-/** The other routes control processes, faults and services, and must not wait for a controller. */
-const CHANGES_RESOURCE =
-  /^(?:PUT|POST|PATCH|DELETE) \/(?:topics|groups|queues|users|acls|tokens|reassignments|reset)\b/;
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** For a change that must not wait for a controller, such as one to processes, faults or services. */
+    readonly skipsMetadataReload?: true;
+  }
+}
 
 export function reloadBeforeChanges(app: FastifyInstance): void {
   app.addHook("onRoute", (route) => {
-    const names = [route.method].flat().map((method) => routeName(method, route.url));
-    if (names.some((name) => CHANGES_RESOURCE.test(name) && !NOT_ADMINISTRATIVE.includes(name)))
+    const isChange = [route.method].flat().some((method) => !READ_METHODS.has(method));
+    if (isChange && route.config?.audit !== "none" && !route.config?.skipsMetadataReload)
       route.preHandler = [route.preHandler ?? [], reload].flat();
   });
 }

@@ -69,15 +69,3 @@ export function authorizeOnTopicOrCluster(identity: Identity, operation: "CREATE
 export function mayDescribeCluster({ permissions }: Identity): boolean {
   return permissions.allows("DESCRIBE", "CLUSTER", CLUSTER_RESOURCE);
 }
-
-/** For the API description. */
-export function permissionText(permission: RoutePermission): string {
-  if (permission === "public") return "none; no credentials are needed";
-  if ("checkedBy" in permission) return `any authenticated caller; ${permission.checkedBy}`;
-  return Array.from(
-    Map.groupBy(permission, ({ on }) => on),
-    ([on, needs]) => {
-      return `${needs.map(({ operation }) => operation).join(" and ")} on the ${on.toLowerCase().replace("_", " ")}`;
-    },
-  ).join(" and ");
-}

@@ -2,7 +2,6 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { PassThrough } from "node:stream";
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { kafkaProblem } from "@vitrine/api";
-import Type from "typebox";
 import { expect, test, vi } from "vitest";
 import { after, problemFrom, useFakeClock } from "../../test/write-fixtures.ts";
 import { mediaType } from "./media-type.ts";
@@ -16,7 +15,6 @@ import {
   rememberReply,
   throwIfInterrupted,
 } from "./read-body.ts";
-import { readJson } from "./read-json.ts";
 
 const LIMITS = { bytesMax: 5, idleMs: 60_000 };
 const HELLO = Buffer.from("hello");
@@ -133,53 +131,4 @@ test.each([
 
 test("a malformed content type has no name", () => {
   expect(mediaType("csv; charset=utf-8")).toEqual({ name: "", charset: null, header: null });
-});
-
-const CLOSED = { additionalProperties: false };
-const SCHEMA = Type.Object(
-  {
-    count: Type.Optional(Type.Number()),
-    inner: Type.Optional(Type.Object({ size: Type.Optional(Type.Number()) }, CLOSED)),
-  },
-  CLOSED,
-);
-const json = (body: string | Buffer, type = "", options = {}) =>
-  readJson(requestOf({ "content-type": type }, body), SCHEMA, { idleMs: 60_000, ...options });
-
-test.each(["application/merge-patch+json", "application/x-www-form-urlencoded", "text/json", "text/plain"])(
-  "a body of type %s is read as JSON",
-  async (type) => {
-    const read = (body: string) => json(body, type, { empty: {} });
-    expect([await read('{"count":1}'), await read("")]).toEqual([{ count: 1 }, {}]);
-  },
-);
-
-test("a JSON body needs a JSON type and has at most 1 MiB", async () => {
-  expect(await problemFrom(() => json("{}", "text/csv"))).toMatchObject({ type: "/problems/unsupported-media-type" });
-  expect(await json("{}".padEnd(2 ** 20))).toEqual({});
-  await expect(json("{}".padEnd(2 ** 20 + 1))).rejects.toMatchObject(TOO_LARGE);
-});
-
-const INVALID_JSON = { status: 400, type: "/problems/invalid-json" };
-const at = (pointer: string) => ({ status: 422, type: "/problems/invalid-body", errors: [{ pointer }] });
-
-test.each([
-  ["", INVALID_JSON, /^$/],
-  ["retention.ms=1", INVALID_JSON, /"retention.ms"/],
-  ["{\n a=1}", { ...INVALID_JSON, byte: 3, line: 2, column: 2 }, /^$/],
-  ["{} {}", { byte: 3 }, /x-ndjson/],
-  ["{} []", { byte: 3 }, /x-ndjson/],
-  ["{} 1", { byte: 3 }, /^$/],
-  [Buffer.from("{Zoë}", "latin1"), { byte: 3, detail: expect.stringMatching(/not UTF-8/) as string }, /charset=/],
-  ["[]", at(""), /^$/],
-  ['{"count":"1"}', at("/count"), /^$/],
-  ['{"cuont":1}', at("/cuont"), /count\?/],
-  ['{"a/b~":1}', at("/a~1b~0"), /count, inner/],
-  ['{"inner":{"cuont":1}}', at("/inner/cuont"), /^valid fields are size$/],
-  ['{"inner":{"szie":1}}', at("/inner/szie"), /size\?/],
-  ['{"constructor":1}', { status: 400, type: "/problems/forbidden-member" }, /^$/],
-])("the JSON body %s is rejected with its position, and a hint if one applies", async (body, fields, hint) => {
-  const problem = await problemFrom(() => json(body));
-  expect(problem).toMatchObject(fields);
-  expect(problem?.hint ?? "").toMatch(hint);
 });

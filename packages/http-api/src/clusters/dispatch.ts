@@ -24,7 +24,7 @@ export function isDispatched(request: FastifyRequest): boolean {
 /** Must precede every other hook: the target cluster's instance applies its own guard and hooks. */
 export function dispatchToClusters(app: FastifyInstance, clusters: ServedClusters, own: FastifyInstance): void {
   app.addHook("onRequest", (request, reply, done) => {
-    const path = readClusterPath(request.url);
+    const path = readClusterPath(request.clientUrl);
     const instance = path === null ? null : clusters.instanceOf(path.name);
     if (path === null || instance === null) return done();
     // The first cluster's console works only at the root path.

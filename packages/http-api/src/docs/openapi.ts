@@ -1,15 +1,14 @@
 /** Generates OpenAPI 3.1 from the route schemas, so the document matches what the validators check. */
 import swagger from "@fastify/swagger";
+import { createServer } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import type { HttpContext } from "../options.ts";
-import type { LazyRouter } from "../routes/lazy-router.ts";
-import { describeAuthentication } from "../security/describe-authentication.ts";
+import { describeAccess } from "./describe-access.ts";
 import { pascalCase } from "./named-schemas.ts";
 import { type OpenApi, operationsOf } from "./openapi-document.ts";
 import { shareComponents } from "./shared-components.ts";
 
 async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<void> {
-  if (context.security?.authenticator !== undefined) describeAuthentication(app);
   await app.register(swagger, {
     hideUntagged: true,
     openapi: {
@@ -62,8 +61,19 @@ async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<v
   });
 }
 
-export async function openApiText(router: LazyRouter, context: HttpContext): Promise<string> {
-  const app = await router.inspect("/v1", (instance) => addOpenApi(instance, context));
+export async function openApiText(routes: FastifyInstance["routes"], context: HttpContext): Promise<string> {
+  // The plugin must be registered before the routes. With an instance of its own, it is loaded only when needed.
+  const app = createServer({ exposeHeadRoutes: false });
+  await addOpenApi(app, context);
+  const isSecured = context.security?.authenticator !== undefined;
+  for (const { method, url, schema, config } of routes) {
+    if (method === "HEAD" || schema?.tags === undefined) continue;
+    // A body that only offers another way to send the query would give generated clients each option twice.
+    const { body, "x-optional-body": _isOptional, ...withoutBody } = schema;
+    const described = describeAccess(body === schema.querystring ? withoutBody : schema, config, isSecured);
+    app.route({ method, url: `/v1${url}`, schema: described, handler: () => null });
+  }
+  await app.ready();
   // The copy shares no objects with the routes, or between operations.
   const document = JSON.parse(JSON.stringify(app.swagger())) as OpenApi;
   for (const { method, path, operation } of operationsOf(document)) {

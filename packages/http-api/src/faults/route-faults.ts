@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type FaultRequestName, throwProblem } from "@vitrine/api";
 import type { FaultPoint, FaultSubject, InjectedFault } from "@vitrine/core";
-import { countRejection, routeName } from "@vitrine/http-server";
+import { countRejection, releaseCharge } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { problemText } from "../errors/error-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -15,20 +15,12 @@ import {
   takesEffect,
 } from "./injected-fault.ts";
 
-/** The Kafka request that each route stands for. */
-const ROUTES: readonly (readonly [RegExp, FaultRequestName])[] = [
-  [/^POST \/topics\/:topic(?:\/partitions\/:partition)?\/(?:records|values)$/, "Produce"],
-  [/^(?:PUT|PATCH|DELETE) \/topics\/:topic\/keys\/:key$/, "Produce"],
-  [/^GET \/topics\/:topic\/keys\/:key$/, "Fetch"],
-  [/^GET \/topics\/:topic(?:\/partitions\/:partition)?\/(?:records|values)(?:\/|$)/, "Fetch"],
-  [/^(?:GET|POST) \/topics\/:topic\/(?:records\/read|values\/read|search)$/, "Fetch"],
-  [/^GET \/groups\/:group\/members\/:member\/records$/, "Fetch"],
-  [/^(?:POST|PUT) \/groups\/:group\/(?:offsets|members\/:member\/commit)$/, "OffsetCommit"],
-  [/^POST \/groups\/:group\/members$/, "JoinGroup"],
-  [/^DELETE \/groups\/:group\/members\/:member$/, "LeaveGroup"],
-  [/^POST \/queues\/:queue\/receive$/, "ShareFetch"],
-  [/^POST \/queues\/:queue\/(?:acknowledge|jobs\/:receipt\/\w+)$/, "ShareAcknowledge"],
-];
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** The Kafka request that the route stands for, by which fault rules select it. */
+    readonly kafkaRequest?: FaultRequestName;
+  }
+}
 
 const lostResponses = new WeakSet<ServerResponse>();
 
@@ -47,15 +39,10 @@ interface Params {
   readonly queue?: string;
 }
 
-function requestNameOf(method: string, url = ""): FaultRequestName | undefined {
-  const name = routeName(method, url);
-  return ROUTES.find(([pattern]) => pattern.test(name))?.[1];
-}
-
 /** Call it before adding routes. The hook runs after authentication, and returns at once while there are no rules. */
 export function injectRouteFaults(app: FastifyInstance, point: FaultPoint): void {
   app.addHook("onRoute", (route) => {
-    const name = requestNameOf(String(route.method), route.url);
+    const name = route.config?.kafkaRequest;
     if (name === undefined) return;
     const hook = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void) => {
       if (point.ruleCount === 0) return done();
@@ -71,7 +58,7 @@ export function injectRouteFaults(app: FastifyInstance, point: FaultPoint): void
 export function disconnectTails(point: FaultPoint, gate: TailGate, closing: AbortSignal): void {
   onDisconnectRule(point, closing, (rule) => {
     for (const { request, raw } of gate.replies) {
-      if (isExempt(request) || requestNameOf(request.method, request.routeOptions.url) !== "Fetch") continue;
+      if (isExempt(request) || request.routeOptions.config.kafkaRequest !== "Fetch") continue;
       void subjectOf(request, "Fetch")
         .then((subject) => claimFault(point, subject, rule))
         .then((fault) => fault && responseDelay(fault).then(() => raw.destroy()));
@@ -111,8 +98,11 @@ export async function injectFault(point: FaultPoint, reply: FastifyReply, subjec
   }
   await responseDelay(fault);
   if (rule.error !== null) throwProblem(injectedProblem(rule));
-  if (rule.disconnect !== null) reply.hijack().raw.destroy();
-  return rule.disconnect === null;
+  if (rule.disconnect === null) return true;
+  // The handler, which would release the parsed body, never runs.
+  releaseCharge(reply.request.raw);
+  reply.hijack().raw.destroy();
+  return false;
 }
 
 /**

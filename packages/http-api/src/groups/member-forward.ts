@@ -39,7 +39,7 @@ export async function forwardToBroker(
     return await proxyRequest(request, reply, {
       hostname: broker.httpHost ?? broker.host,
       port: broker.httpPort,
-      path: request.raw.url ?? "/",
+      path: request.clientUrl,
       headers: { [HOP]: "1" },
       servedBy: `broker ${broker.id}`,
       body,

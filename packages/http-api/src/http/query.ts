@@ -3,6 +3,7 @@
  * the wrong type are rejected, never coerced. The TypeBox route schemas are the only definition, so OpenAPI matches the
  * validation.
  */
+import type { FastifySchemaCompiler } from "fastify";
 import { httpProblem, kafkaProblem, ProblemError, strictObject, throwProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, ownValue } from "@vitrine/core";
@@ -149,3 +150,10 @@ export const DURATION = {
   pattern: "^\\d{1,12}(\\.\\d{1,3})?(ms|s|m|h|d|w)?$",
   errorMessage: "is not a duration such as 500ms, 5s or 15m",
 };
+
+/**
+ * Fastify's validator compiler for paths and queries. Handlers interpret headers and streamed bodies themselves. If a
+ * validator returned the headers, Fastify would copy them at each later access.
+ */
+export const parameterValidator: FastifySchemaCompiler<object> = ({ schema, httpPart }) =>
+  httpPart === "params" || httpPart === "querystring" ? parameterParser(schema, httpPart) : () => true;

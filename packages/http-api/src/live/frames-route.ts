@@ -4,18 +4,16 @@
  */
 import { FramesBody, rejectRequest, WS_LIMITS } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import Type from "typebox";
-import { releaseCharge } from "@vitrine/http-server";
-import { readJson } from "../body/read-json.ts";
+import Type, { type Static } from "typebox";
+import { releaseCharge, KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import { StreamReply } from "../http/stream-reply.ts";
 import type { HttpLimits } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
-import { addRoute } from "../routes/add-route.ts";
-import { bodies, ByMediaType, replies } from "../routes/schemas.ts";
+import { ByMediaType, replies } from "../routes/schemas.ts";
 import type { Session } from "../subscriptions/session.ts";
 import { MessageWriter } from "./message-writer.ts";
 import type { UnsentBytes } from "./unsent-bytes.ts";
-import type { RouteList } from "../routes/route-list.ts";
+import type { RouteScope } from "../routes/scopes.ts";
 
 interface FramesHost {
   readonly limits: HttpLimits;
@@ -28,29 +26,41 @@ interface FramesHost {
 /** A client that does not read never gets the end of the response. */
 const CLOSE_WAIT_MS = 2_000;
 
-export function framesRoute(routes: RouteList, host: FramesHost): void {
-  addRoute(routes, "POST", "/frames", {
-    tags: ["records"],
-    operationId: "exchangeFrames",
-    permission: { checkedBy: "each frame has its own permission" },
-    summary: "Subscribe and produce with the WebSocket's frames, where WebSockets are blocked",
-    description:
-      "The data of each event is one message of the WebSocket, starting with `welcome`. Subscriptions have no credit " +
-      "limit; to change them, repeat the request with their cursors. With only `produce` frames, the response ends " +
-      "after their results. An event named `close` has the `code` and `reason` with which a WebSocket would close.",
-    body: bodies({ "application/json": FramesBody }),
-    response: replies({ 200: new ByMediaType({ "text/event-stream": Type.String() }) }, [400, 413, 415, 422, 503]),
-    options: { config: { allowedWhenReadOnly: true } },
-    handler: (request, reply) => exchange(request, reply, host),
+export function framesRoute(app: RouteScope, host: FramesHost): void {
+  app.post("/frames", {
+    schema: {
+      tags: ["records"],
+      operationId: "exchangeFrames",
+      summary: "Subscribe and produce with the WebSocket's frames, where WebSockets are blocked",
+      description:
+        "The data of each event is one message of the WebSocket, starting with `welcome`. Subscriptions have no credit " +
+        "limit; to change them, repeat the request with their cursors. With only `produce` frames, the response ends " +
+        "after their results. An event named `close` has the `code` and `reason` with which a WebSocket would close.",
+      body: FramesBody,
+      response: replies({ 200: new ByMediaType({ "text/event-stream": Type.String() }) }, [400, 413, 415, 422, 503]),
+    },
+    config: {
+      permission: { checkedBy: "each frame has its own permission" },
+      allowedWhenReadOnly: true,
+      openTo: KEY_LIMITED_PAGES,
+      audit: "none",
+    },
+    // A write's body is a JSON string here, and its escapes can double its size.
+    bodyLimit: 2 * host.limits.bufferedBodyBytes,
+    async preParsing({ headers, services }) {
+      // Subscriptions are small, and must not wait for writes.
+      if (!(Number(headers["content-length"]) <= WS_LIMITS.frame)) await services.producer.budget.room();
+    },
+    handler: async (request, reply) => exchange(request, reply, host),
   });
 }
 
-async function exchange(request: FastifyRequest, reply: FastifyReply, host: FramesHost): Promise<FastifyReply> {
-  const { bufferedBodyBytes, bufferedBodyIdleMs: idleMs } = host.limits;
-  // Subscriptions are small, and must not wait for writes.
-  if (!(Number(request.headers["content-length"]) <= WS_LIMITS.frame)) await request.services.producer.budget.room();
-  // A write's body is a JSON string here, and its escapes can double its size.
-  const { frames, caller } = await readJson(request.raw, FramesBody, { idleMs, bytesMax: 2 * bufferedBodyBytes });
+function exchange(
+  request: FastifyRequest<{ Body: Static<typeof FramesBody> }>,
+  reply: FastifyReply,
+  host: FramesHost,
+): FastifyReply {
+  const { frames, caller } = request.body;
   if (frames.some((frame) => "group" in frame)) {
     const detail = "consumer groups need a WebSocket; without one, join with POST /groups/{group}/members and poll";
     rejectRequest({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });

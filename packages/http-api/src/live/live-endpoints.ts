@@ -1,6 +1,6 @@
 import { deadNodes, unavailableNodes } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
-import type { FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { StateFile } from "@vitrine/monitoring";
 import type { LiveSource } from "@vitrine/monitoring/live-state";
 import { LiveCluster, LiveViews, ViewHub } from "@vitrine/monitoring/live-state";
@@ -30,7 +30,7 @@ export function liveEndpoints(
   source: LiveSource,
   { sourceOf, certificateExpiryMs, hasRejectedCertificate, problemsFile, ...options }: Options = {},
 ): HttpExtension {
-  return (app, context, gate, router) => {
+  return (app, context, gate) => {
     const hub = new ViewHub(source, { errors: context.errors });
     const hubs = new WeakMap([[source, hub]]);
     if (source instanceof LiveCluster) {
@@ -45,21 +45,12 @@ export function liveEndpoints(
       hasRejectedCertificate,
       stateFile: problemsFile,
     });
-    router.add(/^\/cluster\/problems/, async (routes) =>
-      (await import("../problems/problem-routes.ts")).problemRoutes(routes, monitor),
-    );
-    router.add(/.\/metrics$/, async (routes) => (await import("../routes/charts.ts")).chartRoutes(routes));
-    router.add(/^\/cluster\/flow$/, async (routes) => (await import("../routes/flow.ts")).flowRoutes(routes));
-    router.add(/^\/(live|cluster\/events)$/, async (routes) => {
-      const { PastViews } = await import("../past/past-views.ts");
-      (await import("./live-sse.ts")).liveRoutes(routes, context, new PastViews(source));
-    });
-    serveSessions(app, context, gate, router, options);
+    const sessions = serveSessions(app, context, gate, options);
     app.addHook("onClose", (_app, done) => {
       hub.close();
       done();
     });
-    return (instance) =>
+    const decorate = (instance: FastifyInstance) =>
       instance.decorateRequest("live", {
         getter(this: FastifyRequest) {
           const { engine, principal } = this;
@@ -69,5 +60,10 @@ export function liveEndpoints(
           return new LiveViews(own, hubs.get(own)!, () => engine.visibility);
         },
       });
+    return {
+      decorate,
+      socketRoutes: async () => (await import("./session-routes.ts")).socketRoutes(sessions),
+      routes: async () => (await import("./live-routes.ts")).liveRoutes({ source, monitor, sessions }),
+    };
   };
 }

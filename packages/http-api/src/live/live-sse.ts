@@ -3,9 +3,11 @@
  * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
  * snapshot and `/cluster/events` a list.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { describeEvent, parseView, type Problem, ProblemError, throwProblem, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/kafka-client/engine";
+import { URL_TOKEN_PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { watchAccess } from "../access/access-watch.ts";
@@ -20,12 +22,10 @@ import type { HttpContext } from "../options.ts";
 import { clusterAt } from "../past/cluster-at.ts";
 import { pastRows, type PastViews } from "../past/past-views.ts";
 import { parameterProblem, rejectParameter, unknownParameter } from "../http/query.ts";
-import { addRoute } from "../routes/add-route.ts";
 import { ByMediaType, NO_CONTENT_SCHEMA, replies } from "../routes/schemas.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { badEventCursor, unknownView } from "../subscriptions/subscription-problems.ts";
 import { viewDenial } from "./view-permissions.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
 const VIEWS_MAX = 16;
 /** Ticks are skipped while a stream has more unsent bytes than this. */
@@ -68,7 +68,8 @@ const EventsReply = new ByMediaType({
   "text/event-stream": Lines,
 });
 
-export function liveRoutes(routes: RouteList, context: HttpContext, past: PastViews): void {
+export const viewRoutes: FastifyPluginAsyncTypebox<{ readonly past: PastViews }> = async (app, { past }) => {
+  const { context } = app;
   const streamsMax = Math.min(STREAMS_MAX, context.limits.tailsMax);
   const streams = new SharedLimit(streamsMax, {
     slug: "too-many-streams",
@@ -76,34 +77,42 @@ export function liveRoutes(routes: RouteList, context: HttpContext, past: PastVi
     detail: `this process has reached its limit of ${streamsMax} live streams; retry later or use the WebSocket`,
   });
   const parts = { context, past, streams };
-  addRoute(routes, "GET", "/live", {
-    tags: ["cluster"],
-    operationId: "live",
-    permission: { checkedBy: "each view has its own permission, and includes only what the caller may DESCRIBE" },
-    summary: "Live views, as SSE or one snapshot",
-    querystring: LiveQuery,
-    response: replies(
-      { 200: new ByMediaType({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
-      [404, 406, 410, 422, 503],
-    ),
-    options: { ...skipValidation, onRequest: afterCatchingUp(requiresMetadata) },
+  app.get("/live", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "live",
+      summary: "Live views, as SSE or one snapshot",
+      querystring: LiveQuery,
+      response: replies(
+        { 200: new ByMediaType({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
+        [404, 406, 410, 422, 503],
+      ),
+    },
+    config: {
+      permission: { checkedBy: "each view has its own permission, and includes only what the caller may DESCRIBE" },
+      openTo: URL_TOKEN_PAGES,
+    },
+    ...skipValidation,
+    onRequest: afterCatchingUp(requiresMetadata),
     handler: (request, reply) => live(request, reply, parts),
   });
-  addRoute(routes, "GET", "/cluster/events", {
-    tags: ["cluster"],
-    operationId: "clusterEvents",
-    permission: { checkedBy: "includes only the events of resources that the caller may DESCRIBE" },
-    summary: "Cluster events, as SSE, NDJSON or a list",
-    description:
-      "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
-      "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
-      'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
-    querystring: EventsQuery,
-    response: replies({ 200: EventsReply }, [406, 422, 503]),
-    options: { ...skipValidation },
+  app.get("/cluster/events", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "clusterEvents",
+      summary: "Cluster events, as SSE, NDJSON or a list",
+      description:
+        "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
+        "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
+        'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
+      querystring: EventsQuery,
+      response: replies({ 200: EventsReply }, [406, 422, 503]),
+    },
+    config: { permission: { checkedBy: "includes only the events of resources that the caller may DESCRIBE" } },
+    ...skipValidation,
     handler: (request, reply) => clusterEvents(request, reply, parts),
   });
-}
+};
 
 /** Bypasses the shared parameter parser, because `view` may be repeated. */
 const skipValidation = { validatorCompiler: () => (value: unknown) => ({ value }) };

@@ -1,9 +1,10 @@
 /** The routes that open a session: the WebSocket and `/frames`. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { httpProblem, type Problem, WS_SUBPROTOCOL } from "@vitrine/api";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyRequest } from "fastify";
-import { errorCounterOf } from "@vitrine/http-server";
+import { errorCounterOf, KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import { actorOf } from "../access/caller.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
@@ -18,71 +19,74 @@ import { framesRoute } from "./frames-route.ts";
 import type { MessageWriter } from "./message-writer.ts";
 import { SocketWriter } from "./socket-writer.ts";
 import type { UnsentBytes } from "./unsent-bytes.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
-interface SessionState extends Pick<SessionHost, "subscriptions" | "timing" | "gate"> {
+export interface SessionState extends Pick<SessionHost, "subscriptions" | "timing" | "gate"> {
   readonly sessions: Set<Session>;
   readonly sockets: SharedLimit;
   readonly unsent: UnsentBytes;
+  /** The group members of the sessions. It is created with the routes, whose code a start may not need. */
+  groups?: GroupMemberships;
 }
 
-/** Returns the sessions' group members. */
-export function sessionRoutes(routes: RouteList, context: HttpContext, state: SessionState): GroupMemberships {
-  const { sessions, sockets, unsent, subscriptions, timing, gate } = state;
-  const groups = new GroupMemberships(context.members);
-  // No closure in here may use `request`, or each connection would retain it.
-  const open = (request: FastifyRequest, writer: MessageWriter, release: () => void): Session => {
-    const { engine, identity, live, context: caller, currentServices: services } = request;
-    const authenticateToken = tokenCheck(context, request);
-    const address = actorOf(request).address ?? "";
-    const closed = (ended: Session) => {
-      sessions.delete(ended);
-      release();
-    };
-    const session = new Session(writer, {
-      groups,
-      tables: tableStream(onwardCallerOf(request), context.serviceAddresses),
-      subscriptions,
-      timing,
-      faults: caller.faults,
-      countError: errorCounterOf(request),
-      gate,
-      closed,
-      engine,
-      identity,
-      authenticateToken,
-      live,
-      context: caller,
-      services,
-      address,
-      writerName: request.writerName,
-    });
-    sessions.add(session);
-    return session;
-  };
-  framesRoute(routes, { limits: context.limits, gate, unsent, open });
-  routes.route({
-    method: "GET",
-    url: "/ws",
-    config: { permission: { checkedBy: "each frame has its own permission" } },
-    schema: { hide: true },
-    preHandler(request, reply, done) {
-      const problem = request.ws ? upgradeProblem(request, sockets) : null;
-      if (problem !== null) return void sendProblem(reply, problem);
-      if (request.ws) releaseResponse(reply);
-      done();
-    },
-    handler: (_request, reply) => sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
+export const socketRoutes =
+  (state: SessionState): FastifyPluginAsyncTypebox =>
+  async (app) => {
+    const { context } = app;
+    const { sessions, sockets, unsent, subscriptions, timing, gate } = state;
+    const groups = (state.groups ??= new GroupMemberships(context.members));
     // No closure in here may use `request`, or each connection would retain it.
-    wsHandler(socket, request) {
-      releaseRequest(socket);
-      const session = open(request, new SocketWriter(socket, request.socket, unsent), sockets.add(request.principal));
-      readMessages(socket, session);
-      socket.on("close", () => session.end());
-    },
-  });
-  return groups;
-}
+    const open = (request: FastifyRequest, writer: MessageWriter, release: () => void): Session => {
+      const { engine, identity, live, context: caller, currentServices: services } = request;
+      const authenticateToken = tokenCheck(context, request);
+      const address = actorOf(request).address ?? "";
+      const closed = (ended: Session) => {
+        sessions.delete(ended);
+        release();
+      };
+      const session = new Session(writer, {
+        groups,
+        tables: tableStream(onwardCallerOf(request), context.serviceAddresses),
+        subscriptions,
+        timing,
+        faults: caller.faults,
+        countError: errorCounterOf(request),
+        gate,
+        closed,
+        engine,
+        identity,
+        authenticateToken,
+        live,
+        context: caller,
+        services,
+        address,
+        writerName: request.writerName,
+      });
+      sessions.add(session);
+      return session;
+    };
+    framesRoute(app, { limits: context.limits, gate, unsent, open });
+    app.route({
+      method: "GET",
+      url: "/ws",
+      config: { permission: { checkedBy: "each frame has its own permission" }, openTo: KEY_LIMITED_PAGES },
+      schema: { hide: true },
+      preHandler(request, reply, done) {
+        const problem = request.ws ? upgradeProblem(request, sockets) : null;
+        if (problem !== null) return void sendProblem(reply, problem);
+        if (request.ws) releaseResponse(reply);
+        done();
+      },
+      handler: (_request, reply) =>
+        sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
+      // No closure in here may use `request`, or each connection would retain it.
+      wsHandler(socket, request) {
+        releaseRequest(socket);
+        const session = open(request, new SocketWriter(socket, request.socket, unsent), sockets.add(request.principal));
+        readMessages(socket, session);
+        socket.on("close", () => session.end());
+      },
+    });
+  };
 
 function tokenCheck({ security }: HttpContext, request: FastifyRequest): SessionHost["authenticateToken"] {
   const { identity, method, headers, socket } = request;

@@ -10,11 +10,10 @@ import { SharedLimit } from "../access/shared-limit.ts";
 import { onDisconnectRule } from "../faults/injected-fault.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
-import type { GroupMemberships } from "../subscriptions/group-memberships.ts";
 import type { Session, SessionHost, SessionTiming } from "../subscriptions/session.ts";
 import { processCapacity } from "../http/capacity.ts";
 import { countersIn, gaugesIn } from "../metrics/metrics.ts";
-import type { LazyRouter } from "../routes/lazy-router.ts";
+import type { SessionState } from "./session-routes.ts";
 
 export interface LiveEndpointsOptions {
   /** Alternative gateways that clients are offered at shutdown, as `ws://host:port/v1/ws`. */
@@ -28,14 +27,13 @@ const RECONNECT_MS = 2_000;
 /** A record subscription needs about a quarter of the memory of a connection. */
 const SUBSCRIPTIONS_PER_SOCKET = 4;
 
-/** Serves sessions on the instance's server until it closes. */
+/** Creates the state of `socketRoutes`, and ends the sessions when the instance closes. */
 export function serveSessions(
   app: FastifyInstance,
   context: HttpContext,
   gate: TailGate,
-  router: LazyRouter,
   options: LiveEndpointsOptions,
-): void {
+): SessionState {
   const sessions = new Set<Session>();
   const { subscribersMax, advice } = processCapacity();
   const { socketsMax = subscribersMax } = options;
@@ -65,7 +63,7 @@ export function serveSessions(
     reconnectMs: RECONNECT_MS,
     ...options.timing,
   };
-  let groups: GroupMemberships | undefined;
+  const state: SessionState = { sessions, sockets, unsent, subscriptions, timing, gate };
 
   const stopClock = everySecond(() => sendClock(sessions));
   context.closing.addEventListener("abort", () => {
@@ -77,15 +75,12 @@ export function serveSessions(
       for (const session of sessions) session.offerSubscriptions(rule);
     });
   // Members in their reconnection grace period must leave too.
-  app.addHook("preClose", async () => groups?.closeAll("its server is stopping"));
+  app.addHook("preClose", async () => state.groups?.closeAll("its server is stopping"));
   app.addHook("onClose", (_app, done) => {
     stopClock();
     done();
   });
-  router.add(/^\/(ws|frames)$/, async (routes) => {
-    const { sessionRoutes } = await import("./session-routes.ts");
-    groups = sessionRoutes(routes, context, { sessions, sockets, unsent, subscriptions, timing, gate });
-  });
+  return state;
 }
 
 /** The `clock` frame has the server's time and the age of each node's data, and reports an outage (AV6). */

@@ -38,8 +38,10 @@ export function instrument(app: FastifyInstance, context: HttpContext): onRespon
   counter("vitrine_http_url_token_slowdowns", "Uploads slowed to a token's rate", () => tokens?.slowedCount ?? 0);
   const requests = new RequestCounts(registry);
   return (request, reply, done) => {
-    if (!isDispatched(request))
-      requests.add(request.routeOptions.url ?? "unknown", request.method, reply.statusCode, reply.elapsedTime);
+    if (isDispatched(request)) return done();
+    const { url } = request.routeOptions;
+    const route = url === undefined ? "unknown" : request.isVersioned ? `/v1${url}` : url;
+    requests.add(route, request.method, reply.statusCode, reply.elapsedTime);
     done();
   };
 }

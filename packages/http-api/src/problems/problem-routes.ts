@@ -1,35 +1,42 @@
 /** Serves the problem list, and dismisses the problems that report a past loss. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ProblemList, rejectRequest } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { asAdvice, isDismissible, type ProblemMonitor } from "@vitrine/monitoring";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { authorize } from "../access/permissions.ts";
-import { addRoute } from "../routes/add-route.ts";
 import { replies } from "../routes/schemas.ts";
 import { dismissDiscards, dismissLosses } from "./dismiss-losses.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
-export function problemRoutes(
-  routes: RouteList,
-  monitorOf: (request: FastifyRequest) => ProblemMonitor | undefined,
-): void {
-  addRoute(routes, "GET", "/cluster/problems", {
-    tags: ["cluster"],
-    operationId: "clusterProblems",
-    permission: { checkedBy: "includes only the problems of resources that the caller may DESCRIBE" },
-    summary: "List what is wrong in the cluster and its pipelines",
-    response: replies({ 200: ProblemList }, []),
+interface Options {
+  readonly monitorOf: (request: FastifyRequest) => ProblemMonitor | undefined;
+}
+
+export const problemRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { monitorOf }) => {
+  app.get("/cluster/problems", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "clusterProblems",
+      summary: "List what is wrong in the cluster and its pipelines",
+      response: replies({ 200: ProblemList }, []),
+    },
+    config: { permission: { checkedBy: "includes only the problems of resources that the caller may DESCRIBE" } },
     handler: async (request, reply) => reply.header("cache-control", "no-store").send(await request.live.problems()),
   });
-  addRoute(routes, "DELETE", "/cluster/problems/:id", {
-    tags: ["cluster"],
-    operationId: "dismissProblem",
-    options: { config: { deletesNoData: true } },
-    permission: { checkedBy: "needs READ on the problem's group or queue, or else ALTER on the cluster" },
-    summary: "Dismiss a problem until it happens again",
-    params: Type.Object({ id: Type.String({ description: "id of a dismissible problem" }) }),
-    response: replies({ 204: Type.Null() }, [404, 409, 501, 503, 504]),
+  app.delete("/cluster/problems/:id", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "dismissProblem",
+      summary: "Dismiss a problem until it happens again",
+      params: Type.Object({ id: Type.String({ description: "id of a dismissible problem" }) }),
+      response: replies({ 204: Type.Null() }, [404, 409, 501, 503, 504]),
+    },
+    config: {
+      permission: { checkedBy: "needs READ on the problem's group or queue, or else ALTER on the cluster" },
+      deletesNoData: true,
+      skipsMetadataReload: true,
+    },
     async handler(request, reply) {
       const {
         identity,
@@ -74,4 +81,4 @@ export function problemRoutes(
       return reply.code(204).send();
     },
   });
-}
+};

@@ -1,4 +1,5 @@
 /** Accepts the loss of damaged offsets that no replica can repair, or of a file that keeps a partition offline. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf, rejectRequest } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { findTopicWith } from "@vitrine/kafka-client";
@@ -8,26 +9,26 @@ import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
 import { authorize, onTopic } from "../access/permissions.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { PartitionParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const AcceptLossQuery = querySchema({
   force: Type.Boolean({ description: "even if a stopped replica may have a copy, or aborted records may appear" }),
 });
 
-export function acceptLossRoute(routes: RouteList): void {
-  addRoute(routes, "POST", "/topics/:topic/partitions/:partition/accept-loss", {
-    tags: ["records"],
-    operationId: "acceptLoss",
-    permission: onTopic("DELETE"),
-    summary: "Permanently give up damaged offsets that have no good copy, so that readers skip them",
-    description:
-      "If a damaged file keeps the partition offline, this elects its most complete replica, " +
-      "which also needs ALTER on the cluster.",
-    params: PartitionParams,
-    querystring: AcceptLossQuery,
-    response: replies({ 200: AcceptLossReply }, [404, 409, 422, 501, 503, 504]),
+export const acceptLossRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.post("/topics/:topic/partitions/:partition/accept-loss", {
+    schema: {
+      tags: ["records"],
+      operationId: "acceptLoss",
+      summary: "Permanently give up damaged offsets that have no good copy, so that readers skip them",
+      description:
+        "If a damaged file keeps the partition offline, this elects its most complete replica, " +
+        "which also needs ALTER on the cluster.",
+      params: PartitionParams,
+      querystring: AcceptLossQuery,
+      response: replies({ 200: AcceptLossReply }, [404, 409, 422, 501, 503, 504]),
+    },
+    config: { permission: onTopic("DELETE"), audit: "detailed" },
     async handler(request) {
       const { engine, admin, params, query } = request;
       const { topic: name, partition } = params;
@@ -46,7 +47,7 @@ export function acceptLossRoute(routes: RouteList): void {
       return { topic: name, partition, lost };
     },
   });
-}
+};
 
 async function acceptOfflineLoss(
   { engine, admin, identity }: FastifyRequest,

@@ -1,4 +1,5 @@
 /** Waits for tests: for a topic's records, and until a group is ready or has caught up. A timeout is a 409. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { expectedProblem, parseRecordFilter, ReadRecord, rejectRequest } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { GroupWait, whyNoMember, whyNotDone } from "@vitrine/operations";
@@ -14,10 +15,8 @@ import { Latch } from "../latch.ts";
 import { pollOptions } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { TopicContents } from "../read/topic-contents.ts";
-import { addRoute } from "./add-route.ts";
 import { GroupParams } from "./groups.ts";
 import { replies, TopicParams } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const WAIT_MS_MAX = 600_000;
 const POLL_MS_MIN = 10;
@@ -41,16 +40,19 @@ const GroupQuery = querySchema({
   wait: Wait,
 });
 
-export function assertionRoutes(routes: RouteList, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/contents", {
-    tags: ["records"],
-    operationId: "topicContents",
-    permission: onTopic("READ"),
-    summary: "Read all committed records of a small topic, or wait for a number of them; a missing topic is empty",
-    description: "For assertions in tests. Other programs use `GET /topics/{topic}/records`.",
-    params: TopicParams,
-    querystring: ContentsQuery,
-    response: replies({ 200: Type.Object({ records: Type.Array(ReadRecord) }) }, [400, ...PROBLEMS]),
+export const assertionRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.get("/topics/:topic/contents", {
+    schema: {
+      tags: ["records"],
+      operationId: "topicContents",
+      summary: "Read all committed records of a small topic, or wait for a number of them; a missing topic is empty",
+      description: "For assertions in tests. Other programs use `GET /topics/{topic}/records`.",
+      params: TopicParams,
+      querystring: ContentsQuery,
+      response: replies({ 200: Type.Object({ records: Type.Array(ReadRecord) }) }, [400, ...PROBLEMS]),
+    },
+    config: { permission: onTopic("READ") },
     async handler({ context, params, query }, reply) {
       const filter = query.filter === undefined ? undefined : parseRecordFilter(query.filter);
       if (filter?.ok === false) rejectParameter("?filter", `${filter.detail}, at character ${filter.at + 1}`);
@@ -80,14 +82,16 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
     ["ready", "groupReady", "Wait until a group will receive each record written from now on", "whyNotReady"],
     ["caught-up", "groupCaughtUp", "Wait until a group or queue has finished all its records", "whyNotCaughtUp"],
   ] as const)
-    addRoute(routes, "GET", `/groups/:group/${path}`, {
-      tags: ["groups"],
-      operationId,
-      permission: onGroup("DESCRIBE"),
-      summary,
-      params: GroupParams,
-      querystring: GroupQuery,
-      response: replies({ 200: Type.Object({ group: Type.String() }) }, PROBLEMS),
+    app.get(`/groups/:group/${path}`, {
+      schema: {
+        tags: ["groups"],
+        operationId,
+        summary,
+        params: GroupParams,
+        querystring: GroupQuery,
+        response: replies({ 200: Type.Object({ group: Type.String() }) }, PROBLEMS),
+      },
+      config: { permission: onGroup("DESCRIBE") },
       async handler({ admin, identity, params, query, services }, reply) {
         const topics = query.topics?.split(",");
         authorizeTopics(identity, "DESCRIBE", topics ?? []);
@@ -113,7 +117,7 @@ export function assertionRoutes(routes: RouteList, gate: TailGate): void {
         return { group: params.group };
       },
     });
-}
+};
 
 function shortList(reasons: readonly string[]): string {
   const more = reasons.length > SHOWN_REASONS ? [`and ${reasons.length - SHOWN_REASONS} more`] : [];

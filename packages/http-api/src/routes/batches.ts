@@ -1,4 +1,5 @@
 /** GET /topics/{topic}/partitions/{partition}/batches: describes a range of the log without its values. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { BatchesReply, OffsetSchema } from "@vitrine/api";
 import { findTopicWith } from "@vitrine/kafka-client";
 import { describeBatches } from "@vitrine/operations";
@@ -6,10 +7,7 @@ import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { querySchema } from "../http/query.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { addRoute } from "./add-route.ts";
 import { PartitionParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const LIMIT = 100;
 
@@ -23,15 +21,18 @@ const BatchesQuery = querySchema({
   }),
 });
 
-export function batchRoutes(routes: RouteList, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/partitions/:partition/batches", {
-    tags: ["records"],
-    operationId: "describeBatches",
-    permission: onTopic("READ"),
-    summary: "Describe a range of the log without values: batches, codecs, keys, aborted records and markers",
-    params: PartitionParams,
-    querystring: BatchesQuery,
-    response: replies({ 200: BatchesReply }, [404, 422, 429, 503, 504]),
+export const batchRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.get("/topics/:topic/partitions/:partition/batches", {
+    schema: {
+      tags: ["records"],
+      operationId: "describeBatches",
+      summary: "Describe a range of the log without values: batches, codecs, keys, aborted records and markers",
+      params: PartitionParams,
+      querystring: BatchesQuery,
+      response: replies({ 200: BatchesReply }, [404, 422, 429, 503, 504]),
+    },
+    config: { permission: onTopic("READ") },
     async handler(request, reply) {
       const { engine, admin } = request;
       const { partition } = request.params;
@@ -47,4 +48,4 @@ export function batchRoutes(routes: RouteList, gate: TailGate): void {
       });
     },
   });
-}
+};

@@ -1,4 +1,5 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { BrokerList, BrokerSummary, ClusterReleases, ClusterReply, countTopics, rejectAs } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
@@ -9,38 +10,40 @@ import { VISIBLE_TOPICS, onCluster } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 export const NodeParams = Type.Object({ id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }) });
 
 const PageQuery = querySchema({ ...ListQuery.properties, ...AtQuery });
 const PointInTimeQuery = querySchema(AtQuery);
 
-export function brokerRoutes(routes: RouteList): void {
-  addRoute(routes, "GET", "/brokers", {
-    tags: ["cluster"],
-    operationId: "listBrokers",
-    permission: VISIBLE_TOPICS,
-    summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
-    querystring: PageQuery,
-    response: replies({ 200: BrokerList }, [410, 422, 503]),
+export const brokerRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/brokers", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "listBrokers",
+      summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
+      querystring: PageQuery,
+      response: replies({ 200: BrokerList }, [410, 422, 503]),
+    },
+    config: { permission: VISIBLE_TOPICS, describesCluster: true },
     handler: (request, reply) =>
       page(request, reply, brokerRows(contextAt(request.context, request.query.at)), (row) =>
         String(row.id).padStart(10, "0"),
       ),
   });
 
-  addRoute(routes, "GET", "/brokers/:id", {
-    tags: ["cluster"],
-    operationId: "describeBroker",
-    permission: VISIBLE_TOPICS,
-    summary: "Describe a broker",
-    params: NodeParams,
-    querystring: PointInTimeQuery,
-    response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
+  app.get("/brokers/:id", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "describeBroker",
+      summary: "Describe a broker",
+      params: NodeParams,
+      querystring: PointInTimeQuery,
+      response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
+    },
+    config: { permission: VISIBLE_TOPICS, describesCluster: true },
     handler(request, reply) {
       const { id } = request.params;
       const rows = brokerRows(contextAt(request.context, request.query.at));
@@ -54,13 +57,15 @@ export function brokerRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "GET", "/cluster", {
-    tags: ["cluster"],
-    operationId: "describeCluster",
-    permission: VISIBLE_TOPICS,
-    summary: "Describe the cluster",
-    querystring: PointInTimeQuery,
-    response: replies({ 200: ClusterReply }, [410, 422, 503]),
+  app.get("/cluster", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "describeCluster",
+      summary: "Describe the cluster",
+      querystring: PointInTimeQuery,
+      response: replies({ 200: ClusterReply }, [410, 422, 503]),
+    },
+    config: { permission: VISIBLE_TOPICS, describesCluster: true },
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const faultRules = context.faults?.ruleCount ?? 0;
@@ -77,27 +82,31 @@ export function brokerRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "GET", "/cluster/releases", {
-    tags: ["cluster"],
-    operationId: "listReleases",
-    permission: onCluster("DESCRIBE"),
-    summary: "List the release of every node, and of the gateways and services that are connected to them",
-    response: replies({ 200: ClusterReleases }, [503]),
+  app.get("/cluster/releases", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "listReleases",
+      summary: "List the release of every node, and of the gateways and services that are connected to them",
+      response: replies({ 200: ClusterReleases }, [503]),
+    },
+    config: { permission: onCluster("DESCRIBE"), describesCluster: true },
     async handler({ engine }, reply) {
       const releases = (await readReleases(engine)) ?? { level: null, mixed: false, processes: [] };
       return reply.header("cache-control", "no-store").send(releases);
     },
   });
 
-  addRoute(routes, "GET", "/metadata", {
-    tags: ["cluster"],
-    operationId: "metadata",
-    permission: VISIBLE_TOPICS,
-    summary: "Get routing metadata: partition leaders and broker addresses",
-    response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
+  app.get("/metadata", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "metadata",
+      summary: "Get routing metadata: partition leaders and broker addresses",
+      response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
+    },
+    config: { permission: VISIBLE_TOPICS, describesCluster: true },
     handler: (request, reply) => reply.header("cache-control", "no-store").send(metadata(request.engine)),
   });
-}
+};
 
 function brokerRows(context: RequestContext): BrokerSummary[] {
   const { engine } = context;

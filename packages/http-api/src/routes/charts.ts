@@ -1,6 +1,7 @@
 /**
  * Chart data: per second for the last minutes, per minute for up to a day. Periods that were not observed have no rows.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -10,9 +11,7 @@ import { onCluster, onGroup, onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { ByMediaType, replies, TopicParams } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const JSON_TYPE = "application/json";
 const NDJSON = "application/x-ndjson";
@@ -39,7 +38,7 @@ const Reply = new ByMediaType({
 
 type Query = { Querystring: Static<typeof ChartQuery> };
 
-export function chartRoutes(routes: RouteList): void {
+export const chartRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const schema = (operationId: string, tag: string, summary: string) => ({
     tags: [tag],
     operationId,
@@ -48,9 +47,11 @@ export function chartRoutes(routes: RouteList): void {
     response: replies({ 200: Reply }, [406, 422, 501]),
   });
 
-  addRoute(routes, "GET", "/cluster/metrics", {
-    ...schema("clusterMetrics", "cluster", "Get cluster rates, lag and health per minute for the last hour or day"),
-    permission: onCluster("DESCRIBE"),
+  app.get("/cluster/metrics", {
+    schema: {
+      ...schema("clusterMetrics", "cluster", "Get cluster rates, lag and health per minute for the last hour or day"),
+    },
+    config: { permission: onCluster("DESCRIBE") },
     handler(request, reply) {
       const lastMs = lastOf(request.query);
       const fromMs = Date.now() - lastMs;
@@ -63,10 +64,12 @@ export function chartRoutes(routes: RouteList): void {
           });
     },
   });
-  addRoute(routes, "GET", "/topics/:topic/metrics", {
-    ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"),
-    permission: onTopic("DESCRIBE"),
-    params: TopicParams,
+  app.get("/topics/:topic/metrics", {
+    schema: {
+      ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"),
+      params: TopicParams,
+    },
+    config: { permission: onTopic("DESCRIBE") },
     handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "topic", name: request.params.topic }) ??
@@ -74,10 +77,12 @@ export function chartRoutes(routes: RouteList): void {
       return send(request, reply, { stepMs: MINUTE_MS, names: TOPIC_SERIES, rows });
     },
   });
-  addRoute(routes, "GET", "/groups/:group/metrics", {
-    ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"),
-    permission: onGroup("DESCRIBE"),
-    params: GroupParams,
+  app.get("/groups/:group/metrics", {
+    schema: {
+      ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"),
+      params: GroupParams,
+    },
+    config: { permission: onGroup("DESCRIBE") },
     handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "group", name: request.params.group }) ??
@@ -85,7 +90,7 @@ export function chartRoutes(routes: RouteList): void {
       return send(request, reply, { stepMs: MINUTE_MS, names: GROUP_SERIES, rows });
     },
   });
-}
+};
 
 /** Only the gateway has the metrics of all brokers. */
 function rejectOnBroker(): never {

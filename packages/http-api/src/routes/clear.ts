@@ -1,25 +1,25 @@
 /** POST /clear: empties an ephemeral cluster's topics, and keeps everything that running clients depend on. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { withSideEffects } from "@vitrine/api";
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
-import type { RouteOptions } from "../options.ts";
 import { clearWithState } from "../services/clear-state.ts";
-import { addRoute } from "./add-route.ts";
 import { afterRecovery, rejectNotRestored, requireEphemeral } from "./reset.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
-export function clearRoutes(routes: RouteList, options: RouteOptions): void {
+export const clearRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { apiOptions: options } = app;
   const { ephemeral, aroundReset } = options;
-  addRoute(routes, "POST", "/clear", {
-    tags: ["cluster"],
-    operationId: "clearCluster",
-    permission: ADMINISTRATOR_ONLY,
-    summary: "Delete all records, SQL state and fault rules, and keep topics, groups and running clients",
-    description:
-      "Only on an ephemeral cluster's gateway. Brings back every broker, moves groups and queues to the end, and " +
-      "writes the seed records again. `Vitrine-Warning` names what keeps state.",
-    options: { config: { runsAsNode: true } },
-    response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
+  app.post("/clear", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "clearCluster",
+      summary: "Delete all records, SQL state and fault rules, and keep topics, groups and running clients",
+      description:
+        "Only on an ephemeral cluster's gateway. Brings back every broker, moves groups and queues to the end, and " +
+        "writes the seed records again. `Vitrine-Warning` names what keeps state.",
+      response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, runsAsNode: true, skipsMetadataReload: true },
     async handler(request, reply) {
       requireEphemeral(ephemeral, "cleared");
       const clear = async () => {
@@ -34,4 +34,4 @@ export function clearRoutes(routes: RouteList, options: RouteOptions): void {
       return detail === null ? reply.code(204).send() : rejectNotRestored(detail);
     },
   });
-}
+};

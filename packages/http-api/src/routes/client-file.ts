@@ -1,23 +1,27 @@
 /** `/client.js`, `/stores.js` and `/queues.js`: the browser code as single modules, served by the cluster. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { httpProblem, throwProblem } from "@vitrine/api";
 import { PUBLIC } from "../access/permissions.ts";
 import { isNotModified } from "../http/etag.ts";
-import type { RouteOptions } from "../options.ts";
+import type { ApiOptions } from "../options.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
-import type { RouteList } from "./route-list.ts";
+import type { RouteScope } from "./scopes.ts";
 
-export function clientFileRoutes(routes: RouteList, clientFile: string, options: RouteOptions): void {
-  serveFile(routes, "client.js", clientFile, options);
-  for (const name of ["stores.js", "queues.js"]) serveFile(routes, name, join(dirname(clientFile), name), options);
-}
+export const clientFileRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { apiOptions: options } = app;
+  const { clientFile } = app.apiOptions;
+  if (clientFile === undefined) return;
+  serveFile(app, "client.js", clientFile, options);
+  for (const name of ["stores.js", "queues.js"]) serveFile(app, name, join(dirname(clientFile), name), options);
+};
 
 /** The file is read once, because a rebuild restarts the process. */
-function serveFile(routes: RouteList, name: string, path: string, options: RouteOptions): void {
+function serveFile(app: RouteScope, name: string, path: string, options: ApiOptions): void {
   let file: { readonly bytes: Buffer; readonly etag: string } | null = null;
-  routes.get(`/${name}`, { config: PUBLIC, schema: { hide: true } }, async (request, reply) => {
+  app.get(`/${name}`, { config: PUBLIC, schema: { hide: true } }, async (request, reply) => {
     if (file === null) {
       const bytes = await readFile(path).catch(() => {
         rejectIfUninstalled(request, options);

@@ -1,13 +1,10 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ClusterReply, httpProblem, LabelClusterBody, throwProblem } from "@vitrine/api";
 import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
-import type { HttpContext } from "../options.ts";
-import { addRoute } from "./add-route.ts";
 import { clusterReply } from "./brokers.ts";
-import { bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { replies } from "./schemas.ts";
 
 function notConfirmed() {
   return httpProblem({
@@ -19,19 +16,21 @@ function notConfirmed() {
   });
 }
 
-export function clusterLabelRoutes(routes: RouteList, context: HttpContext): void {
-  addRoute(routes, "PATCH", "/cluster", {
-    tags: ["cluster"],
-    operationId: "labelCluster",
-    permission: onCluster("ALTER_CONFIGS"),
-    summary: "Set the cluster's display name and colour for all users; null clears a value",
-    description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
-    body: bodies({ "application/json": LabelClusterBody }),
-    response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
+export const clusterLabelRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.patch("/cluster", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "labelCluster",
+      summary: "Set the cluster's display name and colour for all users; null clears a value",
+      description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
+      body: LabelClusterBody,
+      response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
+    },
+    config: { permission: onCluster("ALTER_CONFIGS"), audit: "detailed", skipsMetadataReload: true },
     async handler(request, reply) {
       const { engine, admin } = request;
       rejectIfAttached(engine, "the name and colour are stored as Vitrine broker settings");
-      const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { body } = request;
       const wanted = Object.entries(body).map(
         ([word, value]) => [`vitrine.cluster.${word}`, typeof value === "string" ? value.trim() : null] as const,
       );
@@ -44,4 +43,4 @@ export function clusterLabelRoutes(routes: RouteList, context: HttpContext): voi
       return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },
   });
-}
+};

@@ -1,34 +1,37 @@
 /** GET /clusters: the clusters that this server serves, with their state and path. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectRequest, ServedClusterList } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { mayDescribeCluster } from "../access/permissions.ts";
 import { readClusterPath } from "../clusters/cluster-path.ts";
-import type { RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 import { servedCluster } from "../clusters/served-cluster.ts";
-import type { RouteList } from "./route-list.ts";
 
 const ClustersQuery = querySchema(ListQuery.properties);
 
-export function clusterListRoutes(routes: RouteList, context: HttpContext, options: RouteOptions): void {
+export const clusterListRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, apiOptions: options } = app;
   const { pathPrefix } = context;
   const rows = (engine: Engine) =>
     options.clusters?.rows() ?? [
       servedCluster(engine, { name: engine.isAttached ? "attached" : "local", path: `${pathPrefix}/` }),
     ];
-  addRoute(routes, "GET", "/clusters", {
-    tags: ["cluster"],
-    operationId: "listClusters",
-    permission: {
-      checkedBy: "shows names, states and broker counts; the reason for an outage needs DESCRIBE on the cluster",
+  app.get("/clusters", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "listClusters",
+      summary: "List the clusters on this server, each under its own path; the first is at the root",
+      querystring: ClustersQuery,
+      response: replies({ 200: ServedClusterList }, [422]),
     },
-    summary: "List the clusters on this server, each under its own path; the first is at the root",
-    querystring: ClustersQuery,
-    response: replies({ 200: ServedClusterList }, [422]),
+    config: {
+      permission: {
+        checkedBy: "shows names, states and broker counts; the reason for an outage needs DESCRIBE on the cluster",
+      },
+    },
     handler(request, reply) {
       // A reason can name broker addresses and the user that the server connects as.
       const hidden = mayDescribeCluster(request.identity) ? {} : { reason: null };
@@ -36,7 +39,7 @@ export function clusterListRoutes(routes: RouteList, context: HttpContext, optio
       return page(request, reply, visible, ({ path }) => path);
     },
   });
-  routes.get(
+  app.get(
     "/clusters/*",
     {
       config: { permission: { checkedBy: "always responds with 404" } },
@@ -51,4 +54,4 @@ export function clusterListRoutes(routes: RouteList, context: HttpContext, optio
         hint: "GET /clusters lists the available clusters",
       }),
   );
-}
+};

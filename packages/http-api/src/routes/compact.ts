@@ -1,4 +1,5 @@
 /** Compacts a topic now, on every replica. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { type CompactProgress, CompactReply, expectedProblem, PartitionSchema, rejectRequest } from "@vitrine/api";
 import { findTopic, findTopicWith } from "@vitrine/kafka-client";
 import { compactTopic } from "@vitrine/operations";
@@ -9,8 +10,6 @@ import { onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
-import { addRoute } from "./add-route.ts";
-import type { RouteList } from "./route-list.ts";
 import { ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 const SSE = "text/event-stream";
@@ -23,22 +22,24 @@ const ON_APACHE_KAFKA =
   "Apache Kafka compacts only in the background. To speed that up, lower the topic's segment.ms and " +
   "min.cleanable.dirty.ratio, and then write another record to each partition to close its active segment";
 
-export function compactRoute(routes: RouteList): void {
-  addRoute(routes, "POST", "/topics/:topic/compact", {
-    tags: ["records"],
-    operationId: "compactTopic",
-    permission: onTopic("DELETE"),
-    summary: "Compact a topic now, on every replica, and report what was removed",
-    description:
-      "It ignores the dirty ratio and includes the active segment. Open transactions, min.compaction.lag.ms and " +
-      "delete.retention.ms still hold records back. As text/event-stream, `progress` events come first, and then " +
-      "a `result` or an `error` event. Disconnecting does not stop the compaction.",
-    params: TopicParams,
-    querystring: CompactQuery,
-    response: replies(
-      { 200: new ByMediaType({ "application/json": CompactReply, [SSE]: Type.String() }) },
-      [404, 406, 409, 422, 501, 503, 504],
-    ),
+export const compactRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.post("/topics/:topic/compact", {
+    schema: {
+      tags: ["records"],
+      operationId: "compactTopic",
+      summary: "Compact a topic now, on every replica, and report what was removed",
+      description:
+        "It ignores the dirty ratio and includes the active segment. Open transactions, min.compaction.lag.ms and " +
+        "delete.retention.ms still hold records back. As text/event-stream, `progress` events come first, and then " +
+        "a `result` or an `error` event. Disconnecting does not stop the compaction.",
+      params: TopicParams,
+      querystring: CompactQuery,
+      response: replies(
+        { 200: new ByMediaType({ "application/json": CompactReply, [SSE]: Type.String() }) },
+        [404, 406, 409, 422, 501, 503, 504],
+      ),
+    },
+    config: { permission: onTopic("DELETE"), audit: "detailed" },
     async handler(request, reply) {
       const { engine, params, query } = request;
       rejectIfAttached(engine, "a topic cannot be compacted on request", ON_APACHE_KAFKA);
@@ -53,7 +54,7 @@ export function compactRoute(routes: RouteList): void {
       return streamProgress(request, reply, (onProgress) => compactTopic(engine, topic.name, partitions, onProgress));
     },
   });
-}
+};
 
 async function streamProgress(
   request: FastifyRequest,

@@ -2,6 +2,7 @@
  * Topic configuration: lists all settings with their source, and applies changes immediately (IncrementalAlterConfigs,
  * KIP-339).
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { compareText, isCompactOnly, SCHEMAS_POLICY_MESSAGE } from "@vitrine/core";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import {
@@ -18,19 +19,15 @@ import { Admin, findTopic } from "@vitrine/kafka-client";
 import { affectedReaders } from "@vitrine/monitoring";
 import { alterTopicConfig, configEntries, wouldDelete } from "@vitrine/operations";
 import { onCluster, onTopic } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
 import { readFlow } from "./read-flow.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
-import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
-import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
 import { checkMaxRecords, MaxRecordsQuery } from "./deletion-conditions.ts";
 import { ListQuery, page } from "./page.ts";
-import { TopicParams, bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { TopicParams, replies } from "./schemas.ts";
 
 const ConfigQuery = querySchema({
   ...ListQuery.properties,
@@ -45,15 +42,17 @@ const PatchQuery = querySchema({
 
 const TopicConfigQuery = querySchema({ ...ConfigQuery.properties, ...AtQuery });
 
-export function configRoutes(routes: RouteList, context: HttpContext): void {
-  addRoute(routes, "GET", "/topics/:topic/config", {
-    tags: ["topics"],
-    operationId: "describeTopicConfig",
-    permission: onTopic("DESCRIBE_CONFIGS"),
-    summary: "List a topic's settings with value, source and description",
-    params: TopicParams,
-    querystring: TopicConfigQuery,
-    response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
+export const configRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/topics/:topic/config", {
+    schema: {
+      tags: ["topics"],
+      operationId: "describeTopicConfig",
+      summary: "List a topic's settings with value, source and description",
+      params: TopicParams,
+      querystring: TopicConfigQuery,
+      response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
+    },
+    config: { permission: onTopic("DESCRIBE_CONFIGS") },
     async handler(request, reply) {
       const atContext = contextAt(request.context, request.query.at);
       const topic = await topicAt(atContext, request.params.topic, request.query.at);
@@ -64,35 +63,40 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/brokers/:id/config", {
-    tags: ["cluster"],
-    operationId: "describeBrokerConfig",
-    permission: onCluster("DESCRIBE_CONFIGS"),
-    summary: "List a broker's settings with value, source and description",
-    params: NodeParams,
-    querystring: ConfigQuery,
-    response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
+  app.get("/brokers/:id/config", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "describeBrokerConfig",
+      summary: "List a broker's settings with value, source and description",
+      params: NodeParams,
+      querystring: ConfigQuery,
+      response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
+    },
+    config: { permission: onCluster("DESCRIBE_CONFIGS"), describesCluster: true },
     async handler(request, reply) {
       const rows = await configEntries(request.admin, { type: "broker", name: String(request.params.id) });
       return sendConfigs(request, reply, rows);
     },
   });
 
-  addRoute(routes, "PATCH", "/topics/:topic/config", {
-    tags: ["topics"],
-    operationId: "alterTopicConfig",
-    permission: onTopic("ALTER_CONFIGS"),
-    summary: "Change settings; null restores a setting's default",
-    description: "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
-    params: TopicParams,
-    headers: IfMatchHeaders,
-    querystring: PatchQuery,
-    body: bodies({ "application/json": PatchConfigBody }),
-    response: replies({ 200: Type.Union([ConfigList, WouldChangeConfig]) }, [400, 404, 412, 415, 422, 503, 504]),
+  app.patch("/topics/:topic/config", {
+    schema: {
+      tags: ["topics"],
+      operationId: "alterTopicConfig",
+      summary: "Change settings; null restores a setting's default",
+      description:
+        "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
+      params: TopicParams,
+      headers: IfMatchHeaders,
+      querystring: PatchQuery,
+      body: PatchConfigBody,
+      response: replies({ 200: Type.Union([ConfigList, WouldChangeConfig]) }, [400, 404, 412, 415, 422, 503, 504]),
+    },
+    config: { permission: onTopic("ALTER_CONFIGS"), audit: "detailed" },
     async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
-      const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { body } = request;
       const changes = Object.entries(body).map(
         ([name, value]) => [name, value === null ? null : String(value)] as const,
       );
@@ -132,7 +136,7 @@ export function configRoutes(routes: RouteList, context: HttpContext): void {
       );
     },
   });
-}
+};
 
 function sendConfigs(
   request: FastifyRequest<{ Querystring: { set?: boolean } }>,

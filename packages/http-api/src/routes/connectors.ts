@@ -1,18 +1,19 @@
 /** Connector statuses from the observed pipeline, so the request does not start Kafka Connect. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ConnectorList, type ConnectorSummary, type ObservedConnector } from "@vitrine/api";
 import { onCluster } from "../access/permissions.ts";
-import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
-export function connectorRoutes(routes: RouteList): void {
-  addRoute(routes, "GET", "/cluster/connectors", {
-    tags: ["cluster"],
-    operationId: "listConnectorStatuses",
-    permission: onCluster("DESCRIBE"),
-    summary: "List the status of connectors, without their configuration",
-    description: "It includes the connectors whose topics the caller may DESCRIBE. Their errors need READ.",
-    response: replies({ 200: ConnectorList }, [403, 422]),
+export const connectorRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/cluster/connectors", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "listConnectorStatuses",
+      summary: "List the status of connectors, without their configuration",
+      description: "It includes the connectors whose topics the caller may DESCRIBE. Their errors need READ.",
+      response: replies({ 200: ConnectorList }, [403, 422]),
+    },
+    config: { permission: onCluster("DESCRIBE"), describesCluster: true },
     async handler({ context, engine }, reply): Promise<ConnectorList> {
       const { connectors, services, gaps } = await context.pipeline.read(engine);
       const outage = services.find(({ name }) => name === "connect")?.reason;
@@ -24,7 +25,7 @@ export function connectorRoutes(routes: RouteList): void {
       };
     },
   });
-}
+};
 
 function summaryOf(connector: ObservedConnector): ConnectorSummary {
   const { name, type, state, error, tasks, counts, group } = connector;

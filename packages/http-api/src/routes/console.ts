@@ -4,15 +4,15 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { PUBLIC } from "../access/permissions.ts";
 import { sendProblem } from "../errors/error-reply.ts";
-import type { RouteOptions, HttpContext } from "../options.ts";
+import type { ApiOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { indexDocument } from "./index-document.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
-import type { RouteList } from "./route-list.ts";
 import { sendFile } from "./static-files.ts";
 
 /** An asset's name contains a hash of its content. */
@@ -20,9 +20,10 @@ const IMMUTABLE = "public, max-age=31536000, immutable";
 
 const RootQuery = querySchema({ ticket: Type.String({ maxLength: 100 }) });
 
-export function consoleRoutes(routes: RouteList, context: HttpContext, options: RouteOptions): void {
+export const consoleRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, apiOptions: options } = app;
   const { consoleDir } = options;
-  routes.get<{ Querystring: { ticket?: string } }>(
+  app.get<{ Querystring: { ticket?: string } }>(
     "/",
     { config: PUBLIC, schema: { hide: true, querystring: RootQuery } },
     async (request, reply) => {
@@ -46,12 +47,12 @@ export function consoleRoutes(routes: RouteList, context: HttpContext, options: 
     },
   );
   const permission = { checkedBy: "shows only the cluster id, the version and links" };
-  routes.get("/v1", { config: { permission }, schema: { hide: true } }, (request, reply) =>
+  app.get("/v1", { config: { permission }, schema: { hide: true } }, (request, reply) =>
     reply.header("cache-control", "no-store").send(indexDocument(request.context)),
   );
   if (consoleDir === undefined) return;
   for (const path of ["/c/*", "/settings", "/about"])
-    routes.get(
+    app.get(
       path,
       {
         config: PUBLIC,
@@ -59,19 +60,19 @@ export function consoleRoutes(routes: RouteList, context: HttpContext, options: 
       },
       (_request, reply) => sendShell(reply, consoleDir, options),
     );
-  routes.get<{ Params: { "*": string } }>("/assets/*", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
+  app.get<{ Params: { "*": string } }>("/assets/*", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(reply, join(consoleDir, "assets"), request.params["*"], IMMUTABLE),
   );
-  routes.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
+  app.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(reply, consoleDir, request.params.file),
   );
-}
+};
 
 function wantsHtml(request: FastifyRequest): boolean {
   return request.headers.accept?.includes("text/html") === true;
 }
 
-async function sendShell(reply: FastifyReply, consoleDir: string, options: RouteOptions): Promise<FastifyReply> {
+async function sendShell(reply: FastifyReply, consoleDir: string, options: ApiOptions): Promise<FastifyReply> {
   const html = await readFile(join(consoleDir, "index.html"), "utf8").catch(() =>
     rejectIfUninstalled(reply.request, options),
   );

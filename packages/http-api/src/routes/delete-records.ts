@@ -1,4 +1,5 @@
 /** Deletes records from the start of a log, up to an offset or entirely, in one partition or a whole topic. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { DeleteRecordsReply, EmptyTopicReply, strictObject, WouldDeleteRecords } from "@vitrine/api";
 import Type from "typebox";
 import { findTopic, findTopicWith, LATEST } from "@vitrine/kafka-client";
@@ -6,11 +7,9 @@ import { deleteRecords } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { checkMaxRecords, checkSameTopic, MaxRecordsQuery, wouldDeleteAll } from "./deletion-conditions.ts";
 import { NARROWER_DELETES } from "./narrower-deletes.ts";
 import { DryRunQuery, PartitionParams, TopicParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const BeforeQuery = strictObject({
   before: Type.String({
@@ -20,17 +19,18 @@ const BeforeQuery = strictObject({
   }),
 });
 
-export function deleteRecordsRoutes(routes: RouteList): void {
-  addRoute(routes, "DELETE", "/topics/:topic/partitions/:partition/records", {
-    tags: ["records"],
-    operationId: "deleteRecords",
-    permission: onTopic("DELETE"),
-    summary: "Delete the records below an offset",
-    params: PartitionParams,
-    options: { config: { narrower: NARROWER_DELETES } },
-    headers: IfMatchHeaders,
-    querystring: BeforeQuery,
-    response: replies({ 200: DeleteRecordsReply }, [404, 412, 416, 422, 503, 504]),
+export const deleteRecordsRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.delete("/topics/:topic/partitions/:partition/records", {
+    schema: {
+      tags: ["records"],
+      operationId: "deleteRecords",
+      summary: "Delete the records below an offset",
+      params: PartitionParams,
+      headers: IfMatchHeaders,
+      querystring: BeforeQuery,
+      response: replies({ 200: DeleteRecordsReply }, [404, 412, 416, 422, 503, 504]),
+    },
+    config: { permission: onTopic("DELETE"), narrower: NARROWER_DELETES, audit: "detailed" },
     async handler(request) {
       const { engine, admin } = request;
       const { partition } = request.params;
@@ -42,16 +42,17 @@ export function deleteRecordsRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/topics/:topic/records", {
-    tags: ["records"],
-    operationId: "emptyTopic",
-    permission: onTopic("DELETE"),
-    summary: "Delete all records of a topic; the topic remains and offsets are not reset",
-    params: TopicParams,
-    options: { config: { narrower: NARROWER_DELETES } },
-    headers: IfMatchHeaders,
-    querystring: querySchema({ ...DryRunQuery.properties, ...MaxRecordsQuery }),
-    response: replies({ 200: Type.Union([EmptyTopicReply, WouldDeleteRecords]) }, [404, 412, 422, 503, 504]),
+  app.delete("/topics/:topic/records", {
+    schema: {
+      tags: ["records"],
+      operationId: "emptyTopic",
+      summary: "Delete all records of a topic; the topic remains and offsets are not reset",
+      params: TopicParams,
+      headers: IfMatchHeaders,
+      querystring: querySchema({ ...DryRunQuery.properties, ...MaxRecordsQuery }),
+      response: replies({ 200: Type.Union([EmptyTopicReply, WouldDeleteRecords]) }, [404, 412, 422, 503, 504]),
+    },
+    config: { permission: onTopic("DELETE"), narrower: NARROWER_DELETES, audit: "detailed" },
     async handler(request) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
@@ -69,4 +70,4 @@ export function deleteRecordsRoutes(routes: RouteList): void {
       };
     },
   });
-}
+};

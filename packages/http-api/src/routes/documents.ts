@@ -1,4 +1,5 @@
 /** Documentation routes: OpenAPI, AsyncAPI, the API reference page, problem types and the manual. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -9,39 +10,33 @@ import { PUBLIC } from "../access/permissions.ts";
 import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import { asyncApiDocument } from "../docs/asyncapi.ts";
-import type { HttpContext, RouteOptions } from "../options.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
-import { type LazyRouter, OnDemand } from "./lazy-router.ts";
-import type { RouteList } from "./route-list.ts";
+import { OnDemand } from "../on-demand.ts";
 import { sendFile } from "./static-files.ts";
 
 const hidden = { config: PUBLIC, schema: { hide: true } };
 const IMAGE = /^[\w-]+\.(png|jpg|svg|webp)$/;
 
-export function documentRoutes(
-  routes: RouteList,
-  context: HttpContext,
-  options: RouteOptions,
-  router: LazyRouter,
-): void {
-  const openapi = new OnDemand(async () => (await import("../docs/openapi.ts")).openApiText(router, context));
-  const asyncapi = () => (options.live === undefined ? null : asyncApiDocument(context.version, context.pathPrefix));
+/** The descriptions of the API. Like its routes, they are also served under `/v1`. */
+export const apiDocumentRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  const openapi = new OnDemand(async () => (await import("../docs/openapi.ts")).openApiText(app.routes, context));
+  const hasLive = app.apiOptions.live !== undefined;
+  const asyncapi = () => (hasLive ? asyncApiDocument(context.version, context.pathPrefix) : null);
 
-  for (const path of ["/openapi.json", "/v1/openapi.json"])
-    routes.get(path, hidden, async (_request, reply) =>
-      reply.type("application/json; charset=utf-8").send(await openapi.load()),
+  app.get("/openapi.json", hidden, async (_request, reply) =>
+    reply.type("application/json; charset=utf-8").send(await openapi.load()),
+  );
+  if (hasLive)
+    app.get("/asyncapi.json", hidden, (_request, reply) =>
+      reply.type("application/json; charset=utf-8").send(`${JSON.stringify(asyncapi())}\n`),
     );
-  if (options.live !== undefined)
-    for (const path of ["/asyncapi.json", "/v1/asyncapi.json"])
-      routes.get(path, hidden, (_request, reply) =>
-        reply.type("application/json; charset=utf-8").send(`${JSON.stringify(asyncapi())}\n`),
-      );
 
-  routes.get("/docs/api", hidden, async (_request, reply) =>
+  app.get("/docs/api", hidden, async (_request, reply) =>
     reply.type("text/html; charset=utf-8").send(apiPage(JSON.parse(await openapi.load()) as object, asyncapi())),
   );
 
-  routes.get<{ Params: { slug: string } }>(
+  app.get<{ Params: { slug: string } }>(
     "/problems/:slug",
     { config: PUBLIC, schema: { hide: true, params: Type.Object({ slug: Type.String({ maxLength: 100 }) }) } },
     (request) => {
@@ -59,11 +54,12 @@ export function documentRoutes(
           };
     },
   );
+};
 
-  if (options.docsDir !== undefined) manualRoutes(routes, options.docsDir, options);
-}
-
-function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions): void {
+export const manualRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { apiOptions: options } = app;
+  const { docsDir } = options;
+  if (docsDir === undefined) return;
   const onRequest = async (request: FastifyRequest) => {
     if (!existsSync(docsDir)) rejectIfUninstalled(request, options);
   };
@@ -72,7 +68,7 @@ function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions)
     reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(html);
 
   const querystring = Type.Object({ q: Type.Optional(Type.String({ maxLength: QUERY_CHARS_MAX })) });
-  routes.get<{ Querystring: { q?: string } }>(
+  app.get<{ Querystring: { q?: string } }>(
     "/docs",
     { config: PUBLIC, schema: { hide: true, querystring }, onRequest },
     async (request, reply) => {
@@ -83,12 +79,12 @@ function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions)
   );
   const segment = Type.String({ maxLength: 100 });
   // A page's path in the repository, such as start/testing.md. Page names are unique, so the folder does not matter.
-  routes.get<{ Params: { folder: string; page: string } }>(
+  app.get<{ Params: { folder: string; page: string } }>(
     "/docs/:folder/:page",
     { config: PUBLIC, schema: { hide: true, params: Type.Object({ folder: segment, page: segment }) } },
     ({ params: { folder, page } }, reply) => reply.redirect(`../${encodeURIComponent(page || folder)}`),
   );
-  routes.get<{ Params: { page: string } }>(
+  app.get<{ Params: { page: string } }>(
     "/docs/:page",
     { config: PUBLIC, schema: { hide: true, params: Type.Object({ page: segment }) }, onRequest },
     async (request, reply) => {
@@ -98,7 +94,7 @@ function manualRoutes(routes: RouteList, docsDir: string, options: RouteOptions)
       return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
     },
   );
-}
+};
 
 function noPage(name: string): never {
   return rejectRequest({

@@ -1,4 +1,5 @@
 /** Fault rules: /faults. Changing them needs the same authority as killing a broker. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { Fault, FaultBody, FaultList, rejectRequest } from "@vitrine/api";
 import { narrowerRoute, PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FaultRules } from "@vitrine/operations";
@@ -6,14 +7,10 @@ import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
 import { requireStartupToken } from "../access/startup-token.ts";
-import { readJson } from "../body/read-json.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { addRoute } from "./add-route.ts";
-import { bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { replies } from "./schemas.ts";
 
 const WAIT_MS_MAX = 60_000;
 const FaultParams = Type.Object({ id: Type.Integer({ minimum: 1 }) });
@@ -21,43 +18,54 @@ const WaitQuery = querySchema({
   hits: Type.Integer({ minimum: 1, description: "with wait: the number of hits to wait for; default 1" }),
   wait: Type.String({ ...DURATION, description: "how long to wait for the hits; at most 60s" }),
 });
-const COMMON = { tags: ["faults"], permission: PROCESS_CONTROL };
-const CHANGE = { ...COMMON, security: [{ token: [] }] };
 
 const ONE_RULE = narrowerRoute("to remove one rule, name it", "DELETE", "/faults/:id");
 
-export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
-  addRoute(routes, "POST", "/faults", {
-    ...CHANGE,
-    operationId: "addFault",
-    summary: "Add a rule that fails, delays or disconnects selected client requests",
-    description: "Responds when every running broker applies the rule. An invalid rule gets the valid choices.",
-    body: bodies({ "application/json": FaultBody }),
-    response: replies({ 201: Fault }, [400, 401, 403, 404, 409, 415, 422, 501]),
+export const faultRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, gate } = app;
+  app.post("/faults", {
+    schema: {
+      tags: ["faults"],
+      security: [{ token: [] }],
+      operationId: "addFault",
+      summary: "Add a rule that fails, delays or disconnects selected client requests",
+      description: "Responds when every running broker applies the rule. An invalid rule gets the valid choices.",
+      body: FaultBody,
+      response: replies({ 201: Fault }, [400, 401, 403, 404, 409, 415, 422, 501]),
+    },
+    config: { permission: PROCESS_CONTROL, audit: "detailed", skipsMetadataReload: true },
+    // A caller without the token learns that first.
+    preParsing: async (request) => void rulesToChange(request, context),
     async handler(request, reply) {
       const rules = rulesToChange(request, context);
-      const body = await readJson(request.raw, FaultBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { body } = request;
       const fault = await rules.add(body);
       request.engine.noteAction("alter-fault-rules", [changeOf(fault, null, fault.description)]);
       return reply.code(201).header("location", `${context.pathPrefix}/v1/faults/${fault.id}`).send(fault);
     },
   });
-  addRoute(routes, "GET", "/faults", {
-    ...COMMON,
-    operationId: "listFaults",
-    summary: "List the active and the recently ended fault rules, with their hits",
-    response: replies({ 200: FaultList }, [501]),
+  app.get("/faults", {
+    schema: {
+      tags: ["faults"],
+      operationId: "listFaults",
+      summary: "List the active and the recently ended fault rules, with their hits",
+      response: replies({ 200: FaultList }, [501]),
+    },
+    config: { permission: PROCESS_CONTROL, describesCluster: true },
     handler: (request, reply) =>
       reply.header("cache-control", "no-store").send({ faults: rulesOf(request, context).list() }),
   });
-  addRoute(routes, "GET", "/faults/:id", {
-    ...COMMON,
-    operationId: "getFault",
-    summary: "Read a fault rule, or wait for its hits",
-    description: "With wait, it also responds when the rule ends or the time is up, so compare `hits`.",
-    params: FaultParams,
-    querystring: WaitQuery,
-    response: replies({ 200: Fault }, [404, 422, 501, 503]),
+  app.get("/faults/:id", {
+    schema: {
+      tags: ["faults"],
+      operationId: "getFault",
+      summary: "Read a fault rule, or wait for its hits",
+      description: "With wait, it also responds when the rule ends or the time is up, so compare `hits`.",
+      params: FaultParams,
+      querystring: WaitQuery,
+      response: replies({ 200: Fault }, [404, 422, 501, 503]),
+    },
+    config: { permission: PROCESS_CONTROL, describesCluster: true },
     async handler(request, reply) {
       const { hits = 1, wait = "0" } = request.query;
       const waitMs = Math.min(durationMs(wait) ?? 0, WAIT_MS_MAX);
@@ -66,27 +74,39 @@ export function faultRoutes(routes: RouteList, context: HttpContext, gate: TailG
       return reply.header("cache-control", "no-store").send(fault ?? rejectUnknown(request.params.id));
     },
   });
-  addRoute(routes, "DELETE", "/faults/:id", {
-    ...CHANGE,
-    operationId: "removeFault",
-    options: { config: { deletesNoData: true } },
-    summary: "Remove a fault rule, and release the requests that it delays",
-    params: FaultParams,
-    response: replies({ 200: Fault }, [401, 403, 404, 501]),
+  app.delete("/faults/:id", {
+    schema: {
+      tags: ["faults"],
+      security: [{ token: [] }],
+      operationId: "removeFault",
+      summary: "Remove a fault rule, and release the requests that it delays",
+      params: FaultParams,
+      response: replies({ 200: Fault }, [401, 403, 404, 501]),
+    },
+    config: { permission: PROCESS_CONTROL, deletesNoData: true, audit: "detailed", skipsMetadataReload: true },
     async handler(request) {
       const [fault] = await removeFaults(request, rulesToChange(request, context), request.params.id);
       return fault ?? rejectUnknown(request.params.id);
     },
   });
-  addRoute(routes, "DELETE", "/faults", {
-    ...CHANGE,
-    options: { config: { deletesNoData: true, narrower: [ONE_RULE] } },
-    operationId: "clearFaults",
-    summary: "Remove all fault rules, and release the requests that they delay",
-    response: replies({ 200: FaultList }, [401, 403, 501]),
+  app.delete("/faults", {
+    schema: {
+      tags: ["faults"],
+      security: [{ token: [] }],
+      operationId: "clearFaults",
+      summary: "Remove all fault rules, and release the requests that they delay",
+      response: replies({ 200: FaultList }, [401, 403, 501]),
+    },
+    config: {
+      permission: PROCESS_CONTROL,
+      deletesNoData: true,
+      narrower: [ONE_RULE],
+      audit: "detailed",
+      skipsMetadataReload: true,
+    },
     handler: async (request) => ({ faults: await removeFaults(request, rulesToChange(request, context)) }),
   });
-}
+};
 
 /** Removes one rule or all. Only active rules get an audit log entry, because the others no longer had an effect. */
 export async function removeFaults(

@@ -1,4 +1,5 @@
 /** The data-flow graph. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { FLOW_KINDS, FlowGraph, rejectRequest } from "@vitrine/api";
 import { buildGraph, gapsOf, QueueReads, selectGraph } from "@vitrine/monitoring";
 import Type from "typebox";
@@ -6,9 +7,7 @@ import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";
 import { readFlow } from "./read-flow.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const FlowQuery = querySchema({
   focus: Type.String({ description: "a node id, such as topic:orders; returns only what is upstream or downstream" }),
@@ -18,16 +17,18 @@ const FlowQuery = querySchema({
   readers: Type.Boolean({ description: "include clients without a group" }),
 });
 
-export function flowRoutes(routes: RouteList): void {
+export const flowRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const queues = new QueueReads();
-  addRoute(routes, "GET", "/cluster/flow", {
-    tags: ["cluster"],
-    operationId: "describeFlow",
-    permission: { checkedBy: "includes only what the caller may DESCRIBE" },
-    summary: "Get the data-flow graph: what writes to and reads each topic, with rates, lag and problems",
-    querystring: FlowQuery,
-    response: replies({ 200: FlowGraph }, [422, 503]),
-    options: { onRequest: afterCatchingUp() },
+  app.get("/cluster/flow", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "describeFlow",
+      summary: "Get the data-flow graph: what writes to and reads each topic, with rates, lag and problems",
+      querystring: FlowQuery,
+      response: replies({ 200: FlowGraph }, [422, 503]),
+    },
+    config: { permission: { checkedBy: "includes only what the caller may DESCRIBE" } },
+    onRequest: afterCatchingUp(),
     async handler(request, reply): Promise<FlowGraph> {
       const { query } = request;
       const { focus } = query;
@@ -41,4 +42,4 @@ export function flowRoutes(routes: RouteList): void {
       return { ...selectGraph(buildGraph(input, query), query), missing: gapsOf(input) };
     },
   });
-}
+};

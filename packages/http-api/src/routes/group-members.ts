@@ -1,5 +1,7 @@
 /** Group members over HTTP: join, poll, commit and leave. This process acts as the member for the caller. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { finished } from "node:stream";
+import { PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
 import {
   CommitOffsetsBody,
@@ -16,27 +18,22 @@ import type { Static } from "typebox";
 import { authorizeTopics, onGroup } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { pollWhileAvailable } from "../availability/watch-availability.ts";
-import { readJson } from "../body/read-json.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import { asOffsets, groupDetail } from "@vitrine/operations";
 import { hostingBroker, forwardToBroker } from "../groups/member-forward.ts";
 import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { describeAnyGroup } from "../groups/share-groups.ts";
 import { negotiate } from "../http/negotiation.ts";
-import type { HttpContext } from "../options.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { pollOptions, ReadQuery } from "../read/read-options.ts";
-import type { TailGate } from "../read/tail-gate.ts";
 import { checkQuota } from "../access/quota.ts";
 import { COMPRESSIBLE } from "../http/compression.ts";
-import { addRoute } from "./add-route.ts";
 import { GroupParams, offsetsOf } from "./groups.ts";
-import { bodies, ByMediaType, optionalBody, replies } from "./schemas.ts";
+import { ByMediaType, optionalBody, replies } from "./schemas.ts";
 import { explainShareGroups } from "../groups/share-groups.ts";
-import type { RouteList } from "./route-list.ts";
 
 const MemberParams = Type.Object({
   ...GroupParams.properties,
@@ -60,32 +57,34 @@ const noteArrival: onRequestHookHandler = (request, _reply, next) => {
   next();
 };
 
-export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
-  routes.shared.errorHandler = explainShareGroups;
-  const idleMs = context.limits.bufferedBodyIdleMs;
+export const groupMemberRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.setErrorHandler(explainShareGroups);
   /** Forwards requests for a member that another broker hosts. */
-  const preHandler = async (request: FastifyRequest, reply: FastifyReply) => {
+  const forward = async (request: FastifyRequest, reply: FastifyReply) => {
     const { member } = request.params as Static<typeof MemberParams>;
     const broker = hostingBroker(request.engine, member, request);
     if (broker === null) return undefined;
     return gate.count(reply, () => forwardToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
   };
 
-  addRoute(routes, "POST", "/groups/:group/members", {
-    tags: ["groups"],
-    operationId: "joinGroup",
-    permission: onGroup("READ"),
-    summary: "Join a group; the response has the member's name and partitions",
-    description:
-      "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
-      "group is still waiting for other members; start polling. Joining again with the same name resumes the " +
-      "same member at its committed offsets.",
-    params: GroupParams,
-    querystring: JoinQuery,
-    body: bodies({ "application/json": JoinGroupBody }),
-    response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
+  app.post("/groups/:group/members", {
+    schema: {
+      tags: ["groups"],
+      operationId: "joinGroup",
+      summary: "Join a group; the response has the member's name and partitions",
+      description:
+        "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
+        "group is still waiting for other members; start polling. Joining again with the same name resumes the " +
+        "same member at its committed offsets.",
+      params: GroupParams,
+      querystring: JoinQuery,
+      body: JoinGroupBody,
+      response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
+    },
+    config: { permission: onGroup("READ"), openTo: PAGES, audit: "none", kafkaRequest: "JoinGroup" },
     async handler(request, reply) {
-      const body = await readJson(request.raw, JoinGroupBody, { idleMs });
+      const { body } = request;
       authorizeTopics(request.identity, "READ", body.topics);
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
@@ -102,30 +101,36 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     },
   });
 
-  addRoute(routes, "GET", "/groups/:group/members", {
-    tags: ["groups"],
-    operationId: "listMembers",
-    permission: onGroup("DESCRIBE"),
-    summary: "List a group's members and their assignments",
-    params: GroupParams,
-    response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
+  app.get("/groups/:group/members", {
+    schema: {
+      tags: ["groups"],
+      operationId: "listMembers",
+      summary: "List a group's members and their assignments",
+      params: GroupParams,
+      response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
+    },
+    config: { permission: onGroup("DESCRIBE"), openTo: PAGES },
     handler: async (request) => ({
       data: groupDetail(await describeAnyGroup(request.admin, request.params.group)).members,
       next: null,
     }),
   });
 
-  addRoute(routes, "GET", "/groups/:group/members/:member/records", {
-    tags: ["groups"],
-    operationId: "pollMember",
-    permission: onGroup("READ"),
-    summary: "Poll for the next records of the member's partitions; also keeps the member alive",
-    description: "Records are returned again until they are committed, so a lost response skips none.",
-    params: MemberParams,
-    querystring: PollQuery,
-    response: replies({ 200: PollReply }, [404, 406, 409, 422, 429, 502, 503]),
+  app.get("/groups/:group/members/:member/records", {
+    schema: {
+      tags: ["groups"],
+      operationId: "pollMember",
+      summary: "Poll for the next records of the member's partitions; also keeps the member alive",
+      description: "Records are returned again until they are committed, so a lost response skips none.",
+      params: MemberParams,
+      querystring: PollQuery,
+      response: replies({ 200: PollReply }, [404, 406, 409, 422, 429, 502, 503]),
+    },
+    config: { permission: onGroup("READ"), openTo: PAGES, kafkaRequest: "Fetch" },
+    ...COMPRESSIBLE,
     // A commit covers the latest poll, so it would skip the records of a HEAD request.
-    options: { ...COMPRESSIBLE, exposeHeadRoute: false, preHandler },
+    exposeHeadRoute: false,
+    preHandler: forward,
     async handler(request, reply) {
       const { query } = request;
       const session = await request.services.sessions.find(request.params.group, request.params.member);
@@ -168,33 +173,44 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
     },
   });
 
-  addRoute(routes, "POST", "/groups/:group/members/:member/commit", {
-    tags: ["groups"],
-    operationId: "commitMember",
-    permission: onGroup("READ"),
-    summary: "Commit as the member: {} for the latest poll's records, or offsets by topic and partition",
-    params: MemberParams,
-    ...optionalBody(CommitOffsetsBody),
-    response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
-    options: { preHandler, onRequest: noteArrival },
+  app.post("/groups/:group/members/:member/commit", {
+    schema: {
+      tags: ["groups"],
+      operationId: "commitMember",
+      summary: "Commit as the member: {} for the latest poll's records, or offsets by topic and partition",
+      params: MemberParams,
+      ...optionalBody(CommitOffsetsBody),
+      response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
+    },
+    config: { permission: onGroup("READ"), openTo: PAGES, audit: "none", kafkaRequest: "OffsetCommit" },
+    // The hosting broker gets the body unparsed.
+    onRequest: [noteArrival, forward],
     async handler(request) {
       const { group, member } = request.params;
       const session = await request.services.sessions.find(group, member);
       session.usedBy(request.identity);
-      const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
+      const { body } = request;
       const named = Object.keys(body).length === 0 ? null : await offsetsOf(request, body);
       return { group, committed: await session.commit(named, arrivalsMs.get(request.raw)) };
     },
   });
 
-  addRoute(routes, "DELETE", "/groups/:group/members/:member", {
-    tags: ["groups"],
-    operationId: "leaveGroup",
-    permission: onGroup("READ"),
-    summary: "Leave the group; the member's partitions are reassigned immediately",
-    params: MemberParams,
-    response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
-    options: { config: { deletesNoData: true }, preHandler },
+  app.delete("/groups/:group/members/:member", {
+    schema: {
+      tags: ["groups"],
+      operationId: "leaveGroup",
+      summary: "Leave the group; the member's partitions are reassigned immediately",
+      params: MemberParams,
+      response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
+    },
+    config: {
+      permission: onGroup("READ"),
+      deletesNoData: true,
+      openTo: PAGES,
+      audit: "none",
+      kafkaRequest: "LeaveGroup",
+    },
+    preHandler: forward,
     async handler(request) {
       const { group, member } = request.params;
       const session = await request.services.sessions.find(group, member);
@@ -203,7 +219,7 @@ export function groupMemberRoutes(routes: RouteList, context: HttpContext, gate:
       return { group, member, left: true, partitions };
     },
   });
-}
+};
 
 function sendJson(
   reply: FastifyReply,

@@ -1,6 +1,7 @@
 /** Groups: list, describe, lag, offsets (read, set, reset, delete), deletion. Members are in group-members.ts. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { compareText, objectOf } from "@vitrine/core";
-import { type Alternative, requestText } from "@vitrine/http-server";
+import { type Alternative, requestText, PAGES } from "@vitrine/http-server";
 import type { FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
@@ -24,7 +25,6 @@ import {
 import Type from "typebox";
 import type { Static } from "typebox";
 import { authorizeTopics, onGroup } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
 import { type Admin, type Committed, fail, findTopic, type OffsetToCommit, unknownGroup } from "@vitrine/kafka-client";
 import {
   asOffsets,
@@ -41,12 +41,9 @@ import type { MemberSessions } from "../groups/member-sessions.ts";
 import { resetSelection, resetTarget } from "../groups/reset-target.ts";
 import { describeAnyGroup, explainShareGroups, shareGroupDetail } from "../groups/share-groups.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
-import type { HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { CoordinatorListQuery, page, pageOf } from "./page.ts";
-import { bodies, optionalBody, DryRunQuery, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { optionalBody, DryRunQuery, replies } from "./schemas.ts";
 
 export const GroupParams = Type.Object({
   group: Type.String({ maxLength: 1_000, description: "the group id (group.id), percent-encoded if necessary" }),
@@ -72,17 +69,19 @@ const OffsetsQuery = querySchema({
 
 type Group = { Params: Static<typeof GroupParams> };
 
-export function groupRoutes(routes: RouteList, context: HttpContext): void {
-  routes.shared.errorHandler = explainShareGroups;
-  const idleMs = context.limits.bufferedBodyIdleMs;
+export const groupRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  app.setErrorHandler(explainShareGroups);
 
-  addRoute(routes, "GET", "/groups", {
-    tags: ["groups"],
-    operationId: "listGroups",
-    permission: { checkedBy: "includes only the groups that the caller may DESCRIBE" },
-    summary: "List consumer groups and share groups by id",
-    querystring: ListGroupsQuery,
-    response: replies({ 200: GroupList }, [422, 503]),
+  app.get("/groups", {
+    schema: {
+      tags: ["groups"],
+      operationId: "listGroups",
+      summary: "List consumer groups and share groups by id",
+      querystring: ListGroupsQuery,
+      response: replies({ 200: GroupList }, [422, 503]),
+    },
+    config: { permission: { checkedBy: "includes only the groups that the caller may DESCRIBE" }, openTo: PAGES },
     async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state } = request.query;
@@ -99,13 +98,15 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/groups/:group", {
-    tags: ["groups"],
-    operationId: "describeGroup",
-    permission: onGroup("DESCRIBE"),
-    summary: "Describe a group: state, members, assignment, coordinator and total lag",
-    params: GroupParams,
-    response: replies({ 200: GroupDetail }, [404, 422, 503]),
+  app.get("/groups/:group", {
+    schema: {
+      tags: ["groups"],
+      operationId: "describeGroup",
+      summary: "Describe a group: state, members, assignment, coordinator and total lag",
+      params: GroupParams,
+      response: replies({ 200: GroupDetail }, [404, 422, 503]),
+    },
+    config: { permission: onGroup("DESCRIBE"), openTo: PAGES },
     async handler(request) {
       const { admin } = request;
       const group = await describeAnyGroup(admin, request.params.group);
@@ -115,25 +116,29 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/groups/:group/lag", {
-    tags: ["groups"],
-    operationId: "groupLag",
-    permission: onGroup("DESCRIBE"),
-    summary: "Get consumer lag per partition, in offsets and seconds",
-    params: GroupParams,
-    response: replies({ 200: GroupLagReply }, [404, 409, 422, 503]),
+  app.get("/groups/:group/lag", {
+    schema: {
+      tags: ["groups"],
+      operationId: "groupLag",
+      summary: "Get consumer lag per partition, in offsets and seconds",
+      params: GroupParams,
+      response: replies({ 200: GroupLagReply }, [404, 409, 422, 503]),
+    },
+    config: { permission: onGroup("DESCRIBE"), openTo: PAGES },
     handler: async ({ admin, params, services }) =>
       groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now, context),
   });
 
-  addRoute(routes, "GET", "/groups/:group/offsets", {
-    tags: ["groups"],
-    operationId: "groupOffsets",
-    permission: onGroup("DESCRIBE"),
-    summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
-    params: GroupParams,
-    querystring: OffsetsQuery,
-    response: replies({ 200: GroupOffsetsReply }, [404, 409, 422, 503]),
+  app.get("/groups/:group/offsets", {
+    schema: {
+      tags: ["groups"],
+      operationId: "groupOffsets",
+      summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
+      params: GroupParams,
+      querystring: OffsetsQuery,
+      response: replies({ 200: GroupOffsetsReply }, [404, 409, 422, 503]),
+    },
+    config: { permission: onGroup("DESCRIBE"), openTo: PAGES },
     async handler(request, reply) {
       const { admin } = request;
       const { group } = request.params;
@@ -154,40 +159,44 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "PUT", "/groups/:group/offsets", {
-    tags: ["groups"],
-    operationId: "commitOffsets",
-    permission: onGroup("READ"),
-    summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
-    description:
-      "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
-      "that this process hosts, the commit is made as that member. A group that does not exist is created.",
-    params: GroupParams,
-    headers: IfMatchHeaders,
-    body: bodies({ "application/json": CommitOffsetsBody }),
-    response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+  app.put("/groups/:group/offsets", {
+    schema: {
+      tags: ["groups"],
+      operationId: "commitOffsets",
+      summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
+      description:
+        "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
+        "that this process hosts, the commit is made as that member. A group that does not exist is created.",
+      params: GroupParams,
+      headers: IfMatchHeaders,
+      body: CommitOffsetsBody,
+      response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    },
+    config: { permission: onGroup("READ"), audit: "none", kafkaRequest: "OffsetCommit" },
     async handler(request) {
       const { admin } = request;
       const { group } = request.params;
-      const offsets = await offsetsOf(request, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
+      const offsets = await offsetsOf(request, request.body);
       await checkOffsets(request);
       return { group, committed: await commitOffsets(admin, group, offsets, request.services.sessions) };
     },
   });
 
-  addRoute(routes, "POST", "/groups/:group/offsets/reset", {
-    tags: ["groups"],
-    operationId: "resetOffsets",
-    permission: onGroup("READ"),
-    summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
-    description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
-    params: GroupParams,
-    headers: IfMatchHeaders,
-    querystring: DryRunQuery,
-    body: bodies({ "application/json": ResetOffsetsBody }),
-    response: replies({ 200: ResetOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+  app.post("/groups/:group/offsets/reset", {
+    schema: {
+      tags: ["groups"],
+      operationId: "resetOffsets",
+      summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
+      description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
+      params: GroupParams,
+      headers: IfMatchHeaders,
+      querystring: DryRunQuery,
+      body: ResetOffsetsBody,
+      response: replies({ 200: ResetOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    },
+    config: { permission: onGroup("READ"), audit: "detailed" },
     async handler(request, reply) {
-      const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
+      const { body } = request;
       const { group } = request.params;
       const selection = resetSelection(body);
       authorizeTopics(request.identity, "READ", [
@@ -206,33 +215,37 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/groups/:group/offsets/skip", {
-    tags: ["groups"],
-    operationId: "skipRecord",
-    permission: onGroup("READ"),
-    summary: "Move a group past a record, unless its offset has moved",
-    params: GroupParams,
-    querystring: DryRunQuery,
-    body: bodies({ "application/json": SkipRecordBody }),
-    response: replies({ 200: SkipRecordReply }, [400, 404, 409, 415, 422, 503]),
+  app.post("/groups/:group/offsets/skip", {
+    schema: {
+      tags: ["groups"],
+      operationId: "skipRecord",
+      summary: "Move a group past a record, unless its offset has moved",
+      params: GroupParams,
+      querystring: DryRunQuery,
+      body: SkipRecordBody,
+      response: replies({ 200: SkipRecordReply }, [400, 404, 409, 415, 422, 503]),
+    },
+    config: { permission: onGroup("READ"), audit: "detailed" },
     async handler(request) {
-      const body = await readJson(request.raw, SkipRecordBody, { idleMs });
+      const { body } = request;
       authorizeTopics(request.identity, "READ", [body.topic]);
       return skipRecord(request.admin, request.params.group, body, request.query.dry_run === true);
     },
   });
 
-  addRoute(routes, "DELETE", "/groups/:group/offsets", {
-    tags: ["groups"],
-    operationId: "deleteOffsets",
-    permission: onGroup("DELETE"),
-    summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
-    params: GroupParams,
-    headers: IfMatchHeaders,
-    ...optionalBody(PartitionsByTopic),
-    response: replies({ 200: DeleteOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+  app.delete("/groups/:group/offsets", {
+    schema: {
+      tags: ["groups"],
+      operationId: "deleteOffsets",
+      summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
+      params: GroupParams,
+      headers: IfMatchHeaders,
+      ...optionalBody(PartitionsByTopic),
+      response: replies({ 200: DeleteOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    },
+    config: { permission: onGroup("DELETE"), audit: "detailed" },
     async handler(request) {
-      const body = await readJson(request.raw, PartitionsByTopic, { idleMs, empty: {} });
+      const { body } = request;
       authorizeTopics(request.identity, "READ", Object.keys(body));
       const { group } = request.params;
       await checkOffsets(request);
@@ -240,16 +253,17 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/groups/:group", {
-    tags: ["groups"],
-    operationId: "deleteGroup",
-    permission: onGroup("DELETE"),
-    summary: "Delete an empty group and its offsets",
-    params: GroupParams,
-    options: { config: { narrower: [offsetsOfTopic] } },
-    headers: IfMatchHeaders,
-    querystring: querySchema({ ...DeleteQuery.properties, ...DryRunQuery.properties }),
-    response: replies({ 200: WouldDeleteGroup, 204: Type.Null() }, [404, 409, 412, 422, 503]),
+  app.delete("/groups/:group", {
+    schema: {
+      tags: ["groups"],
+      operationId: "deleteGroup",
+      summary: "Delete an empty group and its offsets",
+      params: GroupParams,
+      headers: IfMatchHeaders,
+      querystring: querySchema({ ...DeleteQuery.properties, ...DryRunQuery.properties }),
+      response: replies({ 200: WouldDeleteGroup, 204: Type.Null() }, [404, 409, 412, 422, 503]),
+    },
+    config: { permission: onGroup("DELETE"), narrower: [offsetsOfTopic], audit: "detailed" },
     async handler(request, reply) {
       const { admin } = request;
       const { group: name } = request.params;
@@ -265,7 +279,7 @@ export function groupRoutes(routes: RouteList, context: HttpContext): void {
       return reply.code(204).send();
     },
   });
-}
+};
 
 /** For `{"topic":"orders"}` or `{"topic":"orders","partition":0}` in a request that deletes the whole group. */
 function offsetsOfTopic(...[fields, { params }, root]: Parameters<Alternative>): string | null {

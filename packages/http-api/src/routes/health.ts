@@ -1,4 +1,5 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectRequest } from "@vitrine/api";
 import { describeDiskFault } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
@@ -8,11 +9,9 @@ import { isCatchingUp } from "../access/catching-up.ts";
 import { mayDescribeCluster, onCluster } from "../access/permissions.ts";
 import { joinExpositions, metricsWithCaller } from "../metrics/caller-metrics.ts";
 import { visibleSeries } from "../metrics/metrics.ts";
-import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
+import type { HealthCheck, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { ByMediaType, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const ReadyQuery = querySchema({
   verbose: Type.Boolean({ description: "list each check on its own line" }),
@@ -23,23 +22,28 @@ const ReadyQuery = querySchema({
 const Metrics = new ByMediaType({ "application/openmetrics-text": Type.String() });
 const Text = new ByMediaType({ "text/plain": Type.String() });
 
-export function healthRoutes(routes: RouteList, context: HttpContext, options: RouteOptions): void {
+export const healthRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, apiOptions: options } = app;
   for (const path of ["/livez", "/healthy"])
-    addRoute(routes, "GET", path, {
-      tags: ["health"],
-      permission: "public",
-      summary: path !== "/livez" ? "Same as GET /livez" : "Liveness check: this process's event loop is running",
-      response: replies({ 200: Text }, []),
+    app.get(path, {
+      schema: {
+        tags: ["health"],
+        summary: path !== "/livez" ? "Same as GET /livez" : "Liveness check: this process's event loop is running",
+        response: replies({ 200: Text }, []),
+      },
+      config: { permission: "public" },
       handler: (_request, reply) =>
         reply.header("cache-control", "no-store").type("text/plain; charset=utf-8").send("ok\n"),
     });
   for (const path of ["/readyz", "/ready", "/status/ready"])
-    addRoute(routes, "GET", path, {
-      tags: ["health"],
-      permission: "public",
-      summary: path !== "/readyz" ? "Same as GET /readyz" : "Readiness check: this process can serve requests",
-      querystring: ReadyQuery,
-      response: replies({ 200: Text, 503: Text }, [422]),
+    app.get(path, {
+      schema: {
+        tags: ["health"],
+        summary: path !== "/readyz" ? "Same as GET /readyz" : "Readiness check: this process can serve requests",
+        querystring: ReadyQuery,
+        response: replies({ 200: Text, 503: Text }, [422]),
+      },
+      config: { permission: "public" },
       async handler(request, reply) {
         const { sync } = request.query;
         if (sync !== undefined && options.syncChecks === undefined)
@@ -82,18 +86,20 @@ export function healthRoutes(routes: RouteList, context: HttpContext, options: R
         : context.registry.metrics(),
       ...context.callerMetrics.map((collect) => collect(request)),
     ]);
-  addRoute(routes, "GET", "/metrics", {
-    tags: ["health"],
-    permission: onCluster("DESCRIBE"),
-    summary: "OpenMetrics",
-    response: replies({ 200: Metrics }, []),
+  app.get("/metrics", {
+    schema: {
+      tags: ["health"],
+      summary: "OpenMetrics",
+      response: replies({ 200: Metrics }, []),
+    },
+    config: { permission: onCluster("DESCRIBE") },
     handler: async (request, reply) =>
       reply
         .header("cache-control", "no-store")
         .header("content-type", context.registry.contentType)
         .send(visibleSeries(await scrape(request), request.engine)),
   });
-}
+};
 
 function clusterChecks(engine: Engine, { closing, role, hold }: HttpContext): HealthCheck[] {
   const active = engine.brokers().filter((broker) => !broker.fenced).length;

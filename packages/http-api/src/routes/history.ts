@@ -1,13 +1,12 @@
 /** Cluster history step by step: the points in time that `?at=` accepts. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { HistoryPoint } from "@vitrine/kafka-client/engine";
 import { isEventVisible } from "@vitrine/monitoring/live-state";
 import Type from "typebox";
 import { stepEvents } from "../past/step-events.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const STEPS_DEFAULT = 500;
 /** The limit on events listed per step. A broker failure can move thousands of partitions in one. */
@@ -22,14 +21,19 @@ const HistoryQuery = querySchema({
   limit: Type.Integer({ minimum: 1, maximum: 2_000, description: "number of steps to examine; default 500" }),
 });
 
-export function historyRoutes(routes: RouteList): void {
-  addRoute(routes, "GET", "/cluster/history", {
-    tags: ["cluster"],
-    operationId: "clusterHistory",
-    permission: { checkedBy: "includes only the events that the caller may see in the live views" },
-    summary: "List cluster history: points in time for ?at= and the changes at each",
-    querystring: HistoryQuery,
-    response: replies({ 200: HistoryReply }, [422]),
+export const historyRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/cluster/history", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "clusterHistory",
+      summary: "List cluster history: points in time for ?at= and the changes at each",
+      querystring: HistoryQuery,
+      response: replies({ 200: HistoryReply }, [422]),
+    },
+    config: {
+      permission: { checkedBy: "includes only the events that the caller may see in the live views" },
+      describesCluster: true,
+    },
     handler(request, reply) {
       const { before = Number.MAX_SAFE_INTEGER, limit = STEPS_DEFAULT } = request.query;
       const { history, visibility } = request.engine;
@@ -51,7 +55,7 @@ export function historyRoutes(routes: RouteList): void {
       return reply.header("cache-control", "no-store").send(body);
     },
   });
-}
+};
 
 function historyPoint(pointInTime: HistoryPoint | null): { at: number; ts: number } | null {
   return pointInTime === null ? null : { at: pointInTime.offset, ts: pointInTime.timestampMs };

@@ -2,10 +2,10 @@
 import { httpProblem, throwProblem } from "@vitrine/api";
 import type { FastifyRequest } from "fastify";
 import { mayDescribeCluster } from "../access/permissions.ts";
-import type { RouteOptions } from "../options.ts";
+import type { ApiOptions } from "../options.ts";
 
 /** Call it when such a file cannot be read. It returns if the installation is not the reason. */
-export function rejectIfUninstalled(request: FastifyRequest, { installationFailure }: RouteOptions): void {
+export function rejectIfUninstalled(request: FastifyRequest, { installationFailure }: ApiOptions): void {
   const failure = installationFailure?.() ?? null;
   if (failure === null) return;
   // These routes are public, and the message names directories.

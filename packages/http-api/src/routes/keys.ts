@@ -1,7 +1,9 @@
 /** GET, PUT, PATCH and DELETE /topics/{topic}/keys/{key}: a topic as a map from keys to values. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ABSENT_VERSION, formatVersion, ProblemError, ProduceReply, rejectRequest } from "@vitrine/api";
 import { Backoff, conditionMismatch, fail, findTopic, KafkaError, type NewRecord } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type, { type Static } from "typebox";
 import { onTopic } from "../access/permissions.ts";
@@ -15,16 +17,13 @@ import { hasVersion } from "../http/etag.ts";
 import { querySchema } from "../http/query.ts";
 import { readKey, recordOfKey, rejectTypedKeys, valueAsStored } from "../keys/key-state.ts";
 import { mergePatch } from "../keys/merge-patch.ts";
-import type { HttpLimits } from "../options.ts";
 import { writeIdentity } from "../produce/identity-headers.ts";
 import { WriteQuery, writeOptions } from "../produce/write-options.ts";
 import { findTopicToRead } from "../read/read-options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { requireRetainedState, STATE_CONFIGS } from "../socket-produce/state-topic.ts";
-import { addRoute } from "./add-route.ts";
 import { sendRawValue } from "./one-record.ts";
 import { produceAllowed, readOneValue } from "./produce.ts";
-import type { RouteList } from "./route-list.ts";
 import { bodies, ByMediaType, BYTES, replies, TopicParams } from "./schemas.ts";
 
 const PATH = "/topics/:topic/keys/:key";
@@ -40,17 +39,23 @@ type KeyRequest = FastifyRequest<{ Params: Static<typeof KeyParams>; Querystring
 type KeyCondition = Condition | "any-value" | undefined;
 type Content = Pick<NewRecord, "value" | "headers">;
 
-export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate): void {
+export const keyRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  const { limits } = app.context;
   const tags = ["records"];
-  const write = { tags, permission: onTopic("WRITE"), params: KeyParams, querystring: KeyQuery, headers: KeyHeaders };
-  addRoute(routes, "GET", PATH, {
-    tags,
-    operationId: "getKey",
-    permission: onTopic("READ"),
-    summary: "Get a key's value, with its version as the ETag",
-    params: KeyParams,
-    querystring: querySchema({}),
-    response: replies({ 200: new ByMediaType({ "*/*": Type.Unknown() }), 304: Type.Null() }, [404, 409, 422, 429, 503]),
+  app.get(PATH, {
+    schema: {
+      tags,
+      operationId: "getKey",
+      summary: "Get a key's value, with its version as the ETag",
+      params: KeyParams,
+      querystring: querySchema({}),
+      response: replies(
+        { 200: new ByMediaType({ "*/*": Type.Unknown() }), 304: Type.Null() },
+        [404, 409, 422, 429, 503],
+      ),
+    },
+    config: { permission: onTopic("READ"), openTo: KEY_LIMITED_PAGES, kafkaRequest: "Fetch" },
     async handler(request, reply) {
       const { context, params } = request;
       const topic = await findTopicToRead(context.engine, { params, query: {} }).catch((error: unknown) => {
@@ -71,12 +76,18 @@ export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate)
       return sendRawValue(reply, topic.name, current.record, current.value);
     },
   });
-  addRoute(routes, "PUT", PATH, {
-    ...write,
-    operationId: "putKey",
-    summary: "Set a key's value; a missing topic is created compacted",
-    body: bodies({ "application/json": {}, "*/*": BYTES }),
-    response: replies({ 200: ProduceReply }, BODY_PROBLEMS),
+  app.put(PATH, {
+    schema: {
+      tags,
+      params: KeyParams,
+      querystring: KeyQuery,
+      headers: KeyHeaders,
+      operationId: "putKey",
+      summary: "Set a key's value; a missing topic is created compacted",
+      body: bodies({ "application/json": {}, "*/*": BYTES }),
+      response: replies({ 200: ProduceReply }, BODY_PROBLEMS),
+    },
+    config: { permission: onTopic("WRITE"), openTo: KEY_LIMITED_PAGES, audit: "none", kafkaRequest: "Produce" },
     async handler(request, reply) {
       const condition = conditionOf(request);
       const content = await readOneValue(request, mediaType(request.headers["content-type"]), limits);
@@ -85,12 +96,18 @@ export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate)
       return writeKeyIf(request, reply, { topic, condition, gate }, content);
     },
   });
-  addRoute(routes, "PATCH", PATH, {
-    ...write,
-    operationId: "patchKey",
-    summary: "Apply a JSON merge patch to a key's value, and return the result; it needs READ too",
-    body: bodies({ "application/merge-patch+json": {}, "application/json": {} }),
-    response: replies({ 200: Type.Unknown() }, BODY_PROBLEMS),
+  app.patch(PATH, {
+    schema: {
+      tags,
+      params: KeyParams,
+      querystring: KeyQuery,
+      headers: KeyHeaders,
+      operationId: "patchKey",
+      summary: "Apply a JSON merge patch to a key's value, and return the result; it needs READ too",
+      body: bodies({ "application/merge-patch+json": {}, "application/json": {} }),
+      response: replies({ 200: Type.Unknown() }, BODY_PROBLEMS),
+    },
+    config: { permission: onTopic("WRITE"), openTo: KEY_LIMITED_PAGES, audit: "none", kafkaRequest: "Produce" },
     async handler(request, reply) {
       const condition = conditionOf(request);
       // A patch is a conditional write, with the same requirements.
@@ -111,11 +128,17 @@ export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate)
       return reply.type("application/json").send(merged);
     },
   });
-  addRoute(routes, "DELETE", PATH, {
-    ...write,
-    operationId: "deleteKey",
-    summary: "Delete a key, in every partition that has it",
-    response: replies({ 204: Type.Null() }, WRITE_PROBLEMS),
+  app.delete(PATH, {
+    schema: {
+      tags,
+      params: KeyParams,
+      querystring: KeyQuery,
+      headers: KeyHeaders,
+      operationId: "deleteKey",
+      summary: "Delete a key, in every partition that has it",
+      response: replies({ 204: Type.Null() }, WRITE_PROBLEMS),
+    },
+    config: { permission: onTopic("WRITE"), openTo: KEY_LIMITED_PAGES, audit: "none", kafkaRequest: "Produce" },
     async handler(request, reply) {
       const condition = conditionOf(request);
       const topic = await findTopic(request.context.engine, request.params.topic);
@@ -124,7 +147,7 @@ export function keyRoutes(routes: RouteList, limits: HttpLimits, gate: TailGate)
       return reply.code(204).header("etag", `"${ABSENT_VERSION}"`).send();
     },
   });
-}
+};
 
 function conditionOf(request: KeyRequest): KeyCondition {
   const { params, headers } = request;

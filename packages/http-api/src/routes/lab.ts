@@ -2,6 +2,7 @@
  * Lab routes. GET /lab lists the scenarios, POST /lab/{scenario} runs one and streams its progress, and DELETE /lab
  * stops it. Disconnecting also stops it. The cluster is always restored afterwards.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   httpProblem,
   LAB_SCENARIO_NAMES,
@@ -21,14 +22,13 @@ import { closest } from "@vitrine/core";
 import type { Lab } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
 import { requireStartupToken } from "../access/startup-token.ts";
-import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
+import { OnDemand } from "../on-demand.ts";
+import type { HttpContext, RequestContext } from "../options.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
-import { addRoute } from "./add-route.ts";
 import { preflightOf, topicDefaults } from "./process-control.ts";
 import { ByMediaType, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
 const LabQuery = querySchema({
@@ -51,69 +51,80 @@ const Outlook = Type.Object(
 );
 const LINES = new ByMediaType({ "application/x-ndjson": Type.String(), "application/json": Outlook });
 
-export async function labRoutes(routes: RouteList, context: HttpContext, options: RouteOptions): Promise<void> {
+export const labRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, apiOptions: options } = app;
   const { topicRates } = options;
-  const lab = await options.lab?.();
-  const requireLab = (): Lab => lab ?? throwProblem(noLab());
+  const loadLab = new OnDemand(async () => (await options.lab?.()) ?? throwProblem(noLab())).load;
 
-  addRoute(routes, "GET", "/lab", {
-    tags: ["lab"],
-    operationId: "listScenarios",
-    permission: onCluster("DESCRIBE"),
-    summary: "List the failure scenarios",
-    response: replies({ 200: Scenarios }, [501]),
-    handler(_request, reply) {
-      const response: LabReply = { scenarios: LAB_SCENARIOS, running: requireLab().running };
+  app.get("/lab", {
+    schema: {
+      tags: ["lab"],
+      operationId: "listScenarios",
+      summary: "List the failure scenarios",
+      response: replies({ 200: Scenarios }, [501]),
+    },
+    config: { permission: onCluster("DESCRIBE"), describesCluster: true },
+    async handler(_request, reply) {
+      const response: LabReply = { scenarios: LAB_SCENARIOS, running: (await loadLab()).running };
       return reply.header("cache-control", "no-store").send(response);
     },
   });
 
-  addRoute(routes, "POST", "/lab/:scenario", {
-    tags: ["lab"],
-    operationId: "playScenario",
-    permission: PROCESS_CONTROL,
-    summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
-    description:
-      "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
-      "is always restored afterwards.",
-    security: [{ token: [] }],
-    options: { config: { runsAsNode: true, deletesNoData: true } },
-    params: LabParams,
-    querystring: LabQuery,
-    headers: IfMatchHeaders,
-    response: replies({ 200: LINES }, [401, 404, 409, 412, 422, 501]),
+  app.post("/lab/:scenario", {
+    schema: {
+      tags: ["lab"],
+      operationId: "playScenario",
+      summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
+      description:
+        "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
+        "is always restored afterwards.",
+      security: [{ token: [] }],
+      params: LabParams,
+      querystring: LabQuery,
+      headers: IfMatchHeaders,
+      response: replies({ 200: LINES }, [401, 404, 409, 412, 422, 501]),
+    },
+    config: {
+      permission: PROCESS_CONTROL,
+      runsAsNode: true,
+      deletesNoData: true,
+      audit: "detailed",
+      skipsMetadataReload: true,
+    },
     async handler(request, reply) {
       const name = scenarioOf(request.params.scenario);
-      const outlook = await outlookOf(request.context, requireLab(), name, topicRates?.() ?? new Map());
+      const lab = await loadLab();
+      const outlook = await outlookOf(request.context, lab, name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       requireStartupToken(request, context);
       // Checked again, because another scenario may have started during the await.
-      const { hindrance } = requireLab().preview(name, request.engine);
+      const { hindrance } = lab.preview(name, request.engine);
       if (hindrance !== null) throwProblem(cannot(name, hindrance));
       checkIfMatch(request, outlook.etag, "the scenario's effects");
       if (outlook.under_load.length > 0 && request.query.disturb !== true) throwProblem(wouldDisturb(outlook));
       request.engine.noteAction("control-process", [
         { of: "lab", name, field: "scenario", before: null, after: "started" },
       ]);
-      return runScenario(context, requireLab(), name, request, reply);
+      return runScenario(context, lab, name, request, reply);
     },
   });
 
-  addRoute(routes, "DELETE", "/lab", {
-    tags: ["lab"],
-    operationId: "stopScenario",
-    options: { config: { deletesNoData: true } },
-    permission: PROCESS_CONTROL,
-    summary: "Stop the running scenario; its stream reports when the cluster has recovered",
-    security: [{ token: [] }],
-    response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
-    handler(request, reply) {
+  app.delete("/lab", {
+    schema: {
+      tags: ["lab"],
+      operationId: "stopScenario",
+      summary: "Stop the running scenario; its stream reports when the cluster has recovered",
+      security: [{ token: [] }],
+      response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
+    },
+    config: { permission: PROCESS_CONTROL, deletesNoData: true, skipsMetadataReload: true },
+    async handler(request, reply) {
       requireStartupToken(request, context);
-      requireLab().stop();
+      (await loadLab()).stop();
       return reply.code(204).send();
     },
   });
-}
+};
 
 async function runScenario(
   context: HttpContext,

@@ -1,7 +1,9 @@
 /** GET /topics/{topic}/latest: the latest record of each key, and the cursor from which to follow the changes. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ABSENT_VERSION, formatCursor, type ReadRecord, ReadReply, throwProblem } from "@vitrine/api";
 import { acceptsGzip } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
+import { KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import Type from "typebox";
 import { keyFilterDenial, keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
@@ -19,12 +21,9 @@ import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { findTopicToRead, listedPartitions, ReadQuery } from "../read/read-options.ts";
 import { readRecord } from "../read/record-json.ts";
-import type { TailGate } from "../read/tail-gate.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { hasKey, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
-import { addRoute } from "./add-route.ts";
 import { replies, TopicParams } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const CHARS_PER_TURN = 64 * 1024;
 const KEYS_PER_TURN = 5_000;
@@ -53,18 +52,21 @@ const LatestReply = Type.Object({
   end: Type.String({ description: "the cursor from which a read or subscription gets every later change" }),
 });
 
-export function latestRoute(routes: RouteList, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/latest", {
-    tags: ["records"],
-    operationId: "readLatestRecords",
-    permission: onTopic("READ"),
-    summary: "Get the latest record of each key, and the cursor from which to follow the changes",
-    description:
-      "Returns the whole state, unordered, without deleted keys. After 10 seconds, the response is the 503 problem " +
-      "`state-loading`, and a repeated request continues the read.",
-    params: TopicParams,
-    querystring: LatestQuery,
-    response: replies({ 200: LatestReply, 304: Type.Null() }, [404, 422, 429, 503]),
+export const latestRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.get("/topics/:topic/latest", {
+    schema: {
+      tags: ["records"],
+      operationId: "readLatestRecords",
+      summary: "Get the latest record of each key, and the cursor from which to follow the changes",
+      description:
+        "Returns the whole state, unordered, without deleted keys. After 10 seconds, the response is the 503 problem " +
+        "`state-loading`, and a repeated request continues the read.",
+      params: TopicParams,
+      querystring: LatestQuery,
+      response: replies({ 200: LatestReply, 304: Type.Null() }, [404, 422, 429, 503]),
+    },
+    config: { permission: onTopic("READ"), openTo: KEY_LIMITED_PAGES },
     async handler(request, reply) {
       const { context, query } = request;
       const topic = await findTopicToRead(context.engine, request).catch((error: unknown) => {
@@ -126,7 +128,7 @@ export function latestRoute(routes: RouteList, gate: TailGate): void {
       });
     },
   });
-}
+};
 
 /** The caller's records, in pages that are not empty. Other requests run between them. */
 async function* selectedJson(

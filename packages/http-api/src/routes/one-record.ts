@@ -1,7 +1,9 @@
 /** Reads one record by offset, as an envelope or as its original value. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { offsetOutOfRange, ReadReply, rejectAs, throwProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { startPositions, type LogRecord } from "@vitrine/kafka-client";
+import { URL_TOKEN_PAGES } from "@vitrine/http-server";
 import type { FastifyReply } from "fastify";
 import Type from "typebox";
 import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";
@@ -19,10 +21,7 @@ import { readRecord } from "../read/record-json.ts";
 import { findTopicToRead, readOptions, ReadQuery } from "../read/read-options.ts";
 import { readRecords } from "../read/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { addRoute } from "./add-route.ts";
 import { ByMediaType, BYTES, PartitionParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const OffsetParams = Type.Object({
   ...PartitionParams.properties,
@@ -34,16 +33,19 @@ const OneQuery = querySchema({ value_format: valueFormat, isolation });
 /** How long a new leader's high watermark may take to catch up. */
 const END_KNOWN_MS = 5_000;
 
-export function oneRecordRoutes(routes: RouteList, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/partitions/:partition/records/:offset", {
-    tags: ["records"],
-    operationId: "readRecord",
-    permission: onTopic("READ"),
-    summary: "Read one record",
-    params: OffsetParams,
-    querystring: OneQuery,
-    options: COMPRESSIBLE,
-    response: replies({ 200: ReadReply.properties.records.items, 304: Type.Null() }, [404, 410, 416, 422, 429, 503]),
+export const oneRecordRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.get("/topics/:topic/partitions/:partition/records/:offset", {
+    schema: {
+      tags: ["records"],
+      operationId: "readRecord",
+      summary: "Read one record",
+      params: OffsetParams,
+      querystring: OneQuery,
+      response: replies({ 200: ReadReply.properties.records.items, 304: Type.Null() }, [404, 410, 416, 422, 429, 503]),
+    },
+    config: { permission: onTopic("READ"), openTo: URL_TOKEN_PAGES, kafkaRequest: "Fetch" },
+    ...COMPRESSIBLE,
     async handler(request, reply) {
       const { context } = request;
       const { partition, offset } = request.params;
@@ -57,17 +59,19 @@ export function oneRecordRoutes(routes: RouteList, gate: TailGate): void {
       return reply.type("application/json; charset=utf-8").send(`${readRecord(shown, partition, format)}\n`);
     },
   });
-  addRoute(routes, "GET", "/topics/:topic/partitions/:partition/records/:offset/value", {
-    tags: ["records"],
-    operationId: "readRawValue",
-    permission: onTopic("READ"),
-    summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
-    params: OffsetParams,
-    querystring: querySchema({ isolation }),
-    response: replies(
-      { 200: new ByMediaType({ "application/octet-stream": BYTES, "*/*": Type.Unknown() }), 304: Type.Null() },
-      [404, 410, 416, 422, 429, 503],
-    ),
+  app.get("/topics/:topic/partitions/:partition/records/:offset/value", {
+    schema: {
+      tags: ["records"],
+      operationId: "readRawValue",
+      summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
+      params: OffsetParams,
+      querystring: querySchema({ isolation }),
+      response: replies(
+        { 200: new ByMediaType({ "application/octet-stream": BYTES, "*/*": Type.Unknown() }), 304: Type.Null() },
+        [404, 410, 416, 422, 429, 503],
+      ),
+    },
+    config: { permission: onTopic("READ"), openTo: URL_TOKEN_PAGES, kafkaRequest: "Fetch" },
     async handler(request, reply) {
       const { context } = request;
       const { partition, offset } = request.params;
@@ -80,7 +84,7 @@ export function oneRecordRoutes(routes: RouteList, gate: TailGate): void {
       return sendRawValue(reply, `${info.name}-${partition}-${offset}`, record, value);
     },
   });
-}
+};
 
 async function oneRecord(
   context: RequestContext,

@@ -43,7 +43,7 @@ export function page<Row>(
   if (unavailable.length > 0 && query.partial !== true) rejectIncomplete(unavailable);
   const { data, next } = pageOf(rows, keyOf, query);
   if (next !== null) {
-    const url = new URL(request.url, "http://x");
+    const url = new URL(request.clientUrl, "http://x");
     url.searchParams.set("cursor", next);
     url.searchParams.sort();
     reply.header("link", `<${url.pathname}${url.search}>; rel="next"`);

@@ -2,6 +2,7 @@
  * Process actions: POST /brokers/{id}/{verb} and /controllers/{id}/{verb}. `?dry_run=1` returns the preflight report.
  * Requires the start-up token, or an administrator on a secured cluster.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem, preflight, PROCESS_ACTIONS, ProcessReply, rejectRequest, throwProblem } from "@vitrine/api";
@@ -16,9 +17,7 @@ import type { ProcessControl, ProcessResult, ResizeCommand } from "@vitrine/oper
 import { requireStartupToken } from "../access/startup-token.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
-import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const ActionParams = Type.Object({
   id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
@@ -41,16 +40,24 @@ interface TopicDefaults {
   readonly uncleanLeaderElection: boolean;
 }
 
-export function processControlRoutes(routes: RouteList, context: HttpContext): void {
-  addRoute(routes, "POST", "/brokers", {
-    tags: ["process control"],
-    operationId: "addBroker",
-    permission: PROCESS_CONTROL,
-    summary: "Start another broker, without replicas, in a cluster of vitrine up; ?dry_run=1 only returns its id",
-    security: [{ token: [] }],
-    querystring: DryRunQuery,
-    response: replies({ 200: Type.Object({ id: Type.Integer() }) }, [401, 403, 409, 501, 503]),
-    options: { config: { runsAsNode: true, skipsBodyGuard: true } },
+export const processControlRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  app.post("/brokers", {
+    schema: {
+      tags: ["process control"],
+      operationId: "addBroker",
+      summary: "Start another broker, without replicas, in a cluster of vitrine up; ?dry_run=1 only returns its id",
+      security: [{ token: [] }],
+      querystring: DryRunQuery,
+      response: replies({ 200: Type.Object({ id: Type.Integer() }) }, [401, 403, 409, 501, 503]),
+    },
+    config: {
+      permission: PROCESS_CONTROL,
+      runsAsNode: true,
+      skipsBodyGuard: true,
+      audit: "detailed",
+      skipsMetadataReload: true,
+    },
     async handler(request) {
       const { engine, query } = request;
       if (!engine.hasQuorum()) {
@@ -65,20 +72,28 @@ export function processControlRoutes(routes: RouteList, context: HttpContext): v
     },
   });
   for (const kind of ["broker", "controller"] as const)
-    addRoute(routes, "POST", `/${kind}s/:id/:verb`, {
-      tags: ["process control"],
-      operationId: `${kind}Verb`,
-      permission: PROCESS_CONTROL,
-      summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
-      security: [{ token: [] }],
-      params: ActionParams,
-      headers: IfMatchHeaders,
-      querystring: DryRunQuery,
-      response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 412, 422, 501, 503]),
-      options: { config: { runsAsNode: true, deletesNoData: true }, preHandler: afterCatchingUp(previewsOutage) },
+    app.post(`/${kind}s/:id/:verb`, {
+      schema: {
+        tags: ["process control"],
+        operationId: `${kind}Verb`,
+        summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
+        security: [{ token: [] }],
+        params: ActionParams,
+        headers: IfMatchHeaders,
+        querystring: DryRunQuery,
+        response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 412, 422, 501, 503]),
+      },
+      config: {
+        permission: PROCESS_CONTROL,
+        runsAsNode: true,
+        deletesNoData: true,
+        audit: "detailed",
+        skipsMetadataReload: true,
+      },
+      preHandler: afterCatchingUp(previewsOutage),
       handler: (request, reply) => runAction(context, kind, request, reply),
     });
-}
+};
 
 /**
  * Without metadata the preflight would report that no partition is affected. Actions that bring a process back stay

@@ -18,10 +18,11 @@
  * That is the most frequent request, so its path avoids `request.engine` and `request.context`, which are built on
  * first use, and awaits a promise only if there is something to wait for.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope, rejectRequest } from "@vitrine/api";
-import { chargeRequest, type Expansion } from "@vitrine/http-server";
+import { chargeRequest, type Expansion, URL_TOKEN_PAGES } from "@vitrine/http-server";
 import { rejectIfAttached } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
@@ -49,10 +50,8 @@ import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers
 import type { SchemaParts } from "../schemas/schema-values.ts";
 import { encodeAll, encodeEach, usesSchema, withOwnSchemas, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { needsPlan, planPlacement } from "../placement/placement-plan.ts";
-import { addRoute } from "./add-route.ts";
 import { bodies, BYTES, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
-import type { RouteList } from "./route-list.ts";
 
 const WriteHeaders = Type.Object({
   ...WriteIdentityHeaders.properties,
@@ -60,7 +59,8 @@ const WriteHeaders = Type.Object({
   "if-none-match": Type.Optional(Type.String({ description: "*: write it only if its key has no value" })),
 });
 
-export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
+export const produceRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { limits } = app.context;
   const receipts = {
     ...replies(
       { 201: ProduceReply, 202: NO_CONTENT_SCHEMA },
@@ -80,48 +80,64 @@ export function produceRoutes(routes: RouteList, limits: HttpLimits): void {
     ["/topics/:topic", TopicParams, ""],
     ["/topics/:topic/partitions/:partition", PartitionParams, "ToPartition"],
   ] as const) {
-    addRoute(routes, "POST", `${path}/values`, {
-      tags: ["records"],
-      operationId: `produceValues${suffix}`,
-      permission: onTopic("WRITE"),
-      summary: suffix
-        ? "Same as POST /topics/{topic}/values with `partition`"
-        : "Produce bare values: the whole body, or each line, JSON item, array element or CSV row",
-      params,
-      querystring: ValuesQuery,
-      headers: WriteHeaders,
-      body: bodies({
-        "application/json": {},
-        "application/x-ndjson": {},
-        "application/json-seq": {},
-        "text/plain": {},
-        "text/csv": {},
-        "*/*": BYTES,
-      }),
-      response: sameReceipts,
+    app.post(`${path}/values`, {
+      schema: {
+        tags: ["records"],
+        operationId: `produceValues${suffix}`,
+        summary: suffix
+          ? "Same as POST /topics/{topic}/values with `partition`"
+          : "Produce bare values: the whole body, or each line, JSON item, array element or CSV row",
+        params,
+        querystring: ValuesQuery,
+        headers: WriteHeaders,
+        body: bodies({
+          "application/json": {},
+          "application/x-ndjson": {},
+          "application/json-seq": {},
+          "text/plain": {},
+          "text/csv": {},
+          "*/*": BYTES,
+        }),
+        response: sameReceipts,
+      },
+      config: {
+        permission: onTopic("WRITE"),
+        openTo: URL_TOKEN_PAGES,
+        audit: "none",
+        kafkaRequest: "Produce",
+        acceptsBeacons: true,
+      },
       handler: (request, reply) => produceValues(request, reply, limits),
     });
-    addRoute(routes, "POST", `${path}/records`, {
-      tags: ["records"],
-      operationId: `produceRecords${suffix}`,
-      permission: onTopic("WRITE"),
-      summary: suffix
-        ? "Same as POST /topics/{topic}/records with `partition`"
-        : 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
-      params,
-      querystring: WriteQuery,
-      headers: WriteHeaders,
-      body: bodies({
-        "application/json": Type.Union([Type.Array(RecordEnvelope), RecordEnvelope, RecordBatch]),
-        "application/x-ndjson": {},
-        "application/json-seq": {},
-        "text/csv": {},
-      }),
-      response: suffix ? sameReceipts : receipts,
+    app.post(`${path}/records`, {
+      schema: {
+        tags: ["records"],
+        operationId: `produceRecords${suffix}`,
+        summary: suffix
+          ? "Same as POST /topics/{topic}/records with `partition`"
+          : 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
+        params,
+        querystring: WriteQuery,
+        headers: WriteHeaders,
+        body: bodies({
+          "application/json": Type.Union([Type.Array(RecordEnvelope), RecordEnvelope, RecordBatch]),
+          "application/x-ndjson": {},
+          "application/json-seq": {},
+          "text/csv": {},
+        }),
+        response: suffix ? sameReceipts : receipts,
+      },
+      config: {
+        permission: onTopic("WRITE"),
+        openTo: URL_TOKEN_PAGES,
+        audit: "none",
+        kafkaRequest: "Produce",
+        acceptsBeacons: true,
+      },
       handler: (request, reply) => produceRecords(request, reply, limits),
     });
   }
-}
+};
 
 type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesQuery }>;
 

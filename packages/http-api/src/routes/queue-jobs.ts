@@ -1,4 +1,5 @@
 /** The routes of workers: receiving jobs and acknowledging them. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   AcknowledgeBody,
   Acknowledgement,
@@ -15,28 +16,23 @@ import {
   throwProblem,
 } from "@vitrine/api";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
+import { PAGES } from "@vitrine/http-server";
 import { isLostInTransit } from "../faults/route-faults.ts";
 import Type, { type TUnsafe } from "typebox";
 import { actorOf } from "../access/caller.ts";
 import { onQueue } from "../access/permissions.ts";
 import { checkQuota } from "../access/quota.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
-import { hasBody } from "../body/read-body.ts";
-import { readJson } from "../body/read-json.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
-import type { HttpContext } from "../options.ts";
 import { ACTION_OPTIONS, misplacedOption } from "../queues/action-options.ts";
 import { jobsJson } from "../queues/job-json.ts";
 import { ReceiveSignals } from "../queues/receive-signals.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { preferredWait, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
-import type { TailGate } from "../read/tail-gate.ts";
 import { COMPRESSIBLE } from "../http/compression.ts";
-import { addRoute } from "./add-route.ts";
 import { QueueParams, sendJobs } from "./queues.ts";
-import { bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { replies, optionalBody } from "./schemas.ts";
 
 const { receipt, lock_ms } = Acknowledgement.properties;
 const JobParams = Type.Object({ ...QueueParams.properties, receipt });
@@ -70,22 +66,24 @@ const TopicQuery = querySchema({
 
 const CREATE_TOPIC_MS = 10_000;
 
-export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
-  const idleMs = context.limits.bufferedBodyIdleMs;
+export const queueJobRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, gate } = app;
   const signals = new ReceiveSignals(context.closing);
 
-  addRoute(routes, "POST", "/queues/:queue/receive", {
-    tags: ["queues"],
-    operationId: "receiveJobs",
-    permission: onQueue("READ"),
-    summary: "Receive up to max jobs, each locked until it is acknowledged or its lock ends",
-    description:
-      "Needs READ on the queue's topics too. An unknown queue is created if a topic of that name exists. The " +
-      "response has no jobs if none became available during the wait.",
-    params: QueueParams,
-    querystring: ReceiveQuery,
-    options: COMPRESSIBLE,
-    response: replies({ 200: ReceiveReply }, [404, 409, 422, 429, 501, 503]),
+  app.post("/queues/:queue/receive", {
+    schema: {
+      tags: ["queues"],
+      operationId: "receiveJobs",
+      summary: "Receive up to max jobs, each locked until it is acknowledged or its lock ends",
+      description:
+        "Needs READ on the queue's topics too. An unknown queue is created if a topic of that name exists. The " +
+        "response has no jobs if none became available during the wait.",
+      params: QueueParams,
+      querystring: ReceiveQuery,
+      response: replies({ 200: ReceiveReply }, [404, 409, 422, 429, 501, 503]),
+    },
+    config: { permission: onQueue("READ"), openTo: PAGES, audit: "none", kafkaRequest: "ShareFetch" },
+    ...COMPRESSIBLE,
     async handler(request, reply) {
       const { query, headers, params, services } = request;
       checkQuota(request.engine, reply, "fetch");
@@ -115,27 +113,31 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     },
   });
 
-  addRoute(routes, "POST", "/queues/:queue/topic", {
-    tags: ["queues"],
-    operationId: "queueTopic",
-    permission: onQueue("DESCRIBE"),
-    summary: "Get the topic for new jobs, and create a missing queue",
-    params: QueueParams,
-    querystring: TopicQuery,
-    response: replies({ 200: QueueTopic }, [404, 409, 422, 501, 503]),
+  app.post("/queues/:queue/topic", {
+    schema: {
+      tags: ["queues"],
+      operationId: "queueTopic",
+      summary: "Get the topic for new jobs, and create a missing queue",
+      params: QueueParams,
+      querystring: TopicQuery,
+      response: replies({ 200: QueueTopic }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE"), openTo: PAGES, audit: "none" },
     async handler({ params: { queue }, query, services, engine }) {
       const createTopic = (name: string) => services.topics.topicFor(name, CREATE_TOPIC_MS, engine);
       return { topic: await services.queues.topicOf(queue, query.topic, engine, createTopic) };
     },
   });
 
-  addRoute(routes, "GET", "/queues/:queue/workers", {
-    tags: ["queues"],
-    operationId: "listQueueWorkers",
-    permission: onQueue("DESCRIBE"),
-    summary: "List the HTTP and WebSocket workers that hold jobs or have recently requested some",
-    params: QueueParams,
-    response: replies({ 200: QueueWorkerList }, [404, 409, 422, 501, 503]),
+  app.get("/queues/:queue/workers", {
+    schema: {
+      tags: ["queues"],
+      operationId: "listQueueWorkers",
+      summary: "List the HTTP and WebSocket workers that hold jobs or have recently requested some",
+      params: QueueParams,
+      response: replies({ 200: QueueWorkerList }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE") },
     async handler({ params, services }, reply) {
       const workers = await services.queues.workers(params.queue);
       return reply.header("cache-control", "no-store").send({ workers });
@@ -144,18 +146,24 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
 
   for (const action of JOB_ACTIONS) {
     const schema = ACTION_OPTIONS[action] as unknown as TUnsafe<ActionOptions>;
-    addRoute(routes, "POST", `/queues/:queue/jobs/:receipt/${action}`, {
-      tags: ["queues"],
-      operationId: `${action}Job`,
-      permission: onQueue("READ"),
-      summary: SUMMARIES[action],
-      description: "A receipt works until its job is delivered again. Options go in the query or a JSON body.",
-      params: JobParams,
-      querystring: schema,
-      options: { config: { skipsBodyGuard: true } },
-      response: replies({ 200: AcknowledgementResult }, [400, 409, 410, 415, 422, 501, 503]),
-      async handler({ raw, params, query, services }) {
-        const body = hasBody(raw) ? await readJson(raw, schema, { idleMs, empty: {} }) : {};
+    app.post(`/queues/:queue/jobs/:receipt/${action}`, {
+      schema: {
+        tags: ["queues"],
+        operationId: `${action}Job`,
+        summary: SUMMARIES[action],
+        description: "A receipt works until its job is delivered again. Options go in the query or a JSON body.",
+        params: JobParams,
+        querystring: schema,
+        ...optionalBody(schema),
+        response: replies({ 200: AcknowledgementResult }, [400, 409, 410, 415, 422, 501, 503]),
+      },
+      config: {
+        permission: onQueue("READ"),
+        openTo: PAGES,
+        audit: "none",
+        kafkaRequest: "ShareAcknowledge",
+      },
+      async handler({ body, params, query, services }) {
         const repeated = Object.keys(body).find((name) => Object.hasOwn(query, name));
         if (repeated !== undefined) rejectParameter(`?${repeated}`, "is also specified in the body");
         const acknowledgement = { ...query, ...body, receipt: params.receipt, action };
@@ -165,23 +173,25 @@ export function queueJobRoutes(routes: RouteList, context: HttpContext, gate: Ta
     });
   }
 
-  addRoute(routes, "POST", "/queues/:queue/acknowledge", {
-    tags: ["queues"],
-    operationId: "acknowledgeJobs",
-    permission: onQueue("READ"),
-    summary: "Accept, release, reject, extend or return many jobs; an error has `results` too",
-    params: QueueParams,
-    body: bodies({ "application/json": AcknowledgeBody }),
-    response: replies({ 200: AcknowledgeReply }, [400, 409, 410, 413, 415, 422, 501, 503]),
-    async handler({ raw, params, services }) {
-      const { acknowledgements } = await readJson(raw, AcknowledgeBody, { idleMs, bytesMax: ACKNOWLEDGE_BYTES_MAX });
+  app.post("/queues/:queue/acknowledge", {
+    schema: {
+      tags: ["queues"],
+      operationId: "acknowledgeJobs",
+      summary: "Accept, release, reject, extend or return many jobs; an error has `results` too",
+      params: QueueParams,
+      body: AcknowledgeBody,
+      response: replies({ 200: AcknowledgeReply }, [400, 409, 410, 413, 415, 422, 501, 503]),
+    },
+    config: { permission: onQueue("READ"), openTo: PAGES, audit: "none", kafkaRequest: "ShareAcknowledge" },
+    bodyLimit: ACKNOWLEDGE_BYTES_MAX,
+    async handler({ body: { acknowledgements }, params, services }) {
       checkOptions(acknowledgements);
       const results = await services.queues.acknowledge(params.queue, acknowledgements);
       const problem = acknowledgementProblem(results);
       return problem === null ? { results } : throwProblem(problem);
     },
   });
-}
+};
 
 function checkOptions(acknowledgements: readonly Acknowledgement[]): void {
   const error = misplacedOption(acknowledgements);

@@ -1,4 +1,5 @@
 /** Queue administration and dead letters. The routes of workers are in queue-jobs.ts. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   ChangeQueueBody,
   CreateQueueBody,
@@ -29,18 +30,15 @@ import {
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, onQueue } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
-import type { HttpContext } from "../options.ts";
 import { withDeadLetterError } from "../queues/dead-letter-error.ts";
 import { deadJobsJson } from "../queues/job-json.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { ReadQuery } from "../read/read-options.ts";
-import { addRoute } from "./add-route.ts";
 import { CoordinatorListQuery, page, pageOf } from "./page.ts";
-import { bodies, optionalBody, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { optionalBody, replies } from "./schemas.ts";
+import type { RouteScope } from "./scopes.ts";
 
 export const QueueParams = Type.Object({
   queue: Type.String({
@@ -86,16 +84,16 @@ const RedriveQuery = querySchema({
   }),
 });
 
-export function queueRoutes(routes: RouteList, context: HttpContext): void {
-  const idleMs = context.limits.bufferedBodyIdleMs;
-
-  addRoute(routes, "GET", "/queues", {
-    tags: ["queues"],
-    operationId: "listQueues",
-    permission: { checkedBy: "includes only the queues whose group the caller may DESCRIBE" },
-    summary: "List queues by name, with job counts, which are null if unknown; every share group is a queue",
-    querystring: ListQueuesQuery,
-    response: replies({ 200: QueueList }, [422, 503]),
+export const queueRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/queues", {
+    schema: {
+      tags: ["queues"],
+      operationId: "listQueues",
+      summary: "List queues by name, with job counts, which are null if unknown; every share group is a queue",
+      querystring: ListQueuesQuery,
+      response: replies({ 200: QueueList }, [422, 503]),
+    },
+    config: { permission: { checkedBy: "includes only the queues whose group the caller may DESCRIBE" } },
     async handler(request, reply) {
       const { queues } = request.services;
       const { groups, unavailable } = await queues.list();
@@ -109,22 +107,25 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "PUT", "/queues/:queue", {
-    tags: ["queues"],
-    operationId: "putQueue",
-    permission: onQueue("READ", "ALTER_CONFIGS"),
-    summary: "Create a queue with its topic and dead-letter topic, or apply the given settings to an existing one",
-    description:
-      "The body is optional. A new queue reads only committed records. Needs READ on the topic, WRITE on the " +
-      "dead-letter topic, and CREATE on those that are missing.",
-    params: QueueParams,
-    headers: Type.Object({ "if-none-match": Type.Optional(Type.String({ description: "*: only create the queue" })) }),
-    ...optionalBody(CreateQueueBody),
-    response: replies({ 200: QueueDetail, 201: QueueDetail }, [400, 409, 412, 415, 422, 501, 503]),
-    async handler({ raw, headers, params: { queue }, admin, identity, services: { queues } }, reply) {
+  app.put("/queues/:queue", {
+    schema: {
+      tags: ["queues"],
+      operationId: "putQueue",
+      summary: "Create a queue with its topic and dead-letter topic, or apply the given settings to an existing one",
+      description:
+        "The body is optional. A new queue reads only committed records. Needs READ on the topic, WRITE on the " +
+        "dead-letter topic, and CREATE on those that are missing.",
+      params: QueueParams,
+      headers: Type.Object({
+        "if-none-match": Type.Optional(Type.String({ description: "*: only create the queue" })),
+      }),
+      ...optionalBody(CreateQueueBody),
+      response: replies({ 200: QueueDetail, 201: QueueDetail }, [400, 409, 412, 415, 422, 501, 503]),
+    },
+    config: { permission: onQueue("READ", "ALTER_CONFIGS"), audit: "detailed" },
+    async handler({ body, headers, params: { queue }, admin, identity, services: { queues } }, reply) {
       if (queue === "." || queue === "..")
         rejectParameter("queue", `must not be "${queue}", which clients remove from URLs`, "use another name");
-      const body = await readJson(raw, CreateQueueBody, { idleMs, empty: {} });
       if (body.topic !== undefined) authorizeTopics(identity, "READ", [body.topic]);
       // A queue whose topic was deleted is created again.
       if (headers["if-none-match"] === "*" && (await queues.describe(queue).catch(nullIfUnknown))?.topics.length)
@@ -139,47 +140,53 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/queues/:queue", {
-    tags: ["queues"],
-    operationId: "describeQueue",
-    permission: onQueue("DESCRIBE", "DESCRIBE_CONFIGS"),
-    summary: "Describe a queue: settings, job counts per partition, and Kafka share consumers",
-    params: QueueParams,
-    response: replies({ 200: QueueDetail }, [404, 409, 422, 501, 503]),
+  app.get("/queues/:queue", {
+    schema: {
+      tags: ["queues"],
+      operationId: "describeQueue",
+      summary: "Describe a queue: settings, job counts per partition, and Kafka share consumers",
+      params: QueueParams,
+      response: replies({ 200: QueueDetail }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE", "DESCRIBE_CONFIGS") },
     async handler(request, reply) {
       const detail = await request.services.queues.describe(request.params.queue);
       return uncached(reply).header("etag", settingsTag(detail)).send(withDeadLetterError(request, detail));
     },
   });
 
-  addRoute(routes, "PATCH", "/queues/:queue", {
-    tags: ["queues"],
-    operationId: "changeQueue",
-    permission: onQueue("DESCRIBE", "ALTER_CONFIGS"),
-    summary: "Change a queue's settings, or pause it",
-    params: QueueParams,
-    headers: IfMatchHeaders,
-    body: bodies({ "application/json": ChangeQueueBody }),
-    response: replies({ 200: QueueDetail }, [400, 404, 409, 412, 415, 422, 501, 503]),
+  app.patch("/queues/:queue", {
+    schema: {
+      tags: ["queues"],
+      operationId: "changeQueue",
+      summary: "Change a queue's settings, or pause it",
+      params: QueueParams,
+      headers: IfMatchHeaders,
+      body: ChangeQueueBody,
+      response: replies({ 200: QueueDetail }, [400, 404, 409, 412, 415, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE", "ALTER_CONFIGS"), audit: "detailed" },
     async handler(request) {
       const { queue } = request.params;
       const { queues } = request.services;
-      const changes = await readJson(request.raw, ChangeQueueBody, { idleMs });
+      const changes = request.body;
       await checkSettings(request, queue);
       await queues.change(request.admin, queue, changes);
       return withSideEffects("applied", queues.describe(queue));
     },
   });
 
-  addRoute(routes, "DELETE", "/queues/:queue", {
-    tags: ["queues"],
-    operationId: "deleteQueue",
-    permission: onQueue("DELETE", "ALTER_CONFIGS"),
-    summary: "Delete a queue's progress, dead jobs and settings; its topics remain",
-    description: "Its workers get no more jobs. On Apache Kafka, stop them first: a receive creates the queue again.",
-    params: QueueParams,
-    querystring: DeleteQuery,
-    response: replies({ 204: Type.Null() }, [404, 409, 412, 422, 501, 503]),
+  app.delete("/queues/:queue", {
+    schema: {
+      tags: ["queues"],
+      operationId: "deleteQueue",
+      summary: "Delete a queue's progress, dead jobs and settings; its topics remain",
+      description: "Its workers get no more jobs. On Apache Kafka, stop them first: a receive creates the queue again.",
+      params: QueueParams,
+      querystring: DeleteQuery,
+      response: replies({ 204: Type.Null() }, [404, 409, 412, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DELETE", "ALTER_CONFIGS"), audit: "detailed" },
     async handler({ params: { queue }, query, admin, services }, reply) {
       if (query.max_open !== undefined || query.max_dead !== undefined) {
         const { lag = 0, dead = 0 } = (await services.queues.describe(queue).catch(nullIfUnknown)) ?? {};
@@ -191,27 +198,31 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/queues/:queue/purge", {
-    tags: ["queues"],
-    operationId: "purgeQueue",
-    permission: onQueue("READ"),
-    summary: "Skip all waiting, delayed and in-flight jobs; the records stay in the topic",
-    params: QueueParams,
-    querystring: PurgeQuery,
-    response: replies({ 200: PurgeReply }, [404, 409, 412, 422, 501, 503]),
+  app.post("/queues/:queue/purge", {
+    schema: {
+      tags: ["queues"],
+      operationId: "purgeQueue",
+      summary: "Skip all waiting, delayed and in-flight jobs; the records stay in the topic",
+      params: QueueParams,
+      querystring: PurgeQuery,
+      response: replies({ 200: PurgeReply }, [404, 409, 412, 422, 501, 503]),
+    },
+    config: { permission: onQueue("READ"), audit: "detailed" },
     async handler({ params, query, admin, services }) {
       return services.queues.purge(admin, params.queue, query.max_open);
     },
   });
 
-  addRoute(routes, "GET", "/queues/:queue/jobs", {
-    tags: ["queues"],
-    operationId: "listJobs",
-    permission: onQueue("DESCRIBE"),
-    summary: "List open jobs with their holders and deadlines, without locking them",
-    params: QueueParams,
-    querystring: OpenJobsQuery,
-    response: replies({ 200: OpenJobList }, [404, 409, 422, 501, 503]),
+  app.get("/queues/:queue/jobs", {
+    schema: {
+      tags: ["queues"],
+      operationId: "listJobs",
+      summary: "List open jobs with their holders and deadlines, without locking them",
+      params: QueueParams,
+      querystring: OpenJobsQuery,
+      response: replies({ 200: OpenJobList }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE") },
     async handler({ params, query, services }, reply) {
       const state = (query.state ?? "in_flight") as OpenJob["state"];
       const jobs = await services.queues.openJobs(params.queue, state, query.max ?? LISTED_DEFAULT);
@@ -219,20 +230,22 @@ export function queueRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  deadLetterRoutes(routes);
-  singleJobRoutes(routes);
-}
+  deadLetterRoutes(app);
+  singleJobRoutes(app);
+};
 
-function deadLetterRoutes(routes: RouteList): void {
-  addRoute(routes, "GET", "/queues/:queue/dead", {
-    tags: ["queues"],
-    operationId: "listDeadJobs",
-    permission: onQueue("DESCRIBE", "DESCRIBE_CONFIGS"),
-    summary: "List failed jobs that have not been redriven, with the reason",
-    description: "Needs READ on the dead-letter topic.",
-    params: QueueParams,
-    querystring: DeadQuery,
-    response: replies({ 200: DeadJobList }, [404, 409, 422, 501, 503]),
+function deadLetterRoutes(app: RouteScope): void {
+  app.get("/queues/:queue/dead", {
+    schema: {
+      tags: ["queues"],
+      operationId: "listDeadJobs",
+      summary: "List failed jobs that have not been redriven, with the reason",
+      description: "Needs READ on the dead-letter topic.",
+      params: QueueParams,
+      querystring: DeadQuery,
+      response: replies({ 200: DeadJobList }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("DESCRIBE", "DESCRIBE_CONFIGS") },
     async handler({ params, query, identity, engine, services, context }, reply) {
       const target = await services.queues.deadLetterTarget(params.queue);
       if (target === null) return sendJobs(reply, []);
@@ -242,15 +255,17 @@ function deadLetterRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "POST", "/queues/:queue/redrive", {
-    tags: ["queues"],
-    operationId: "redriveJobs",
-    permission: onQueue("READ", "DESCRIBE_CONFIGS"),
-    summary: "Return failed jobs to the queue, oldest first; the topic's other queues do not receive them",
-    description: REDRIVE_PERMISSIONS,
-    params: QueueParams,
-    querystring: RedriveQuery,
-    response: replies({ 200: RedriveReply }, [404, 409, 422, 501, 503]),
+  app.post("/queues/:queue/redrive", {
+    schema: {
+      tags: ["queues"],
+      operationId: "redriveJobs",
+      summary: "Return failed jobs to the queue, oldest first; the topic's other queues do not receive them",
+      description: REDRIVE_PERMISSIONS,
+      params: QueueParams,
+      querystring: RedriveQuery,
+      response: replies({ 200: RedriveReply }, [404, 409, 422, 501, 503]),
+    },
+    config: { permission: onQueue("READ", "DESCRIBE_CONFIGS"), audit: "detailed" },
     async handler({ params: { queue }, query, identity, engine, services }): Promise<RedriveReply> {
       const inPlace = query.mode === "copy" ? null : await services.queues.jobControl();
       const target = await services.queues.deadLetterTarget(queue);
@@ -266,18 +281,20 @@ function deadLetterRoutes(routes: RouteList): void {
   });
 }
 
-function singleJobRoutes(routes: RouteList): void {
+function singleJobRoutes(app: RouteScope): void {
   const response = replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]);
 
-  addRoute(routes, "POST", "/queues/:queue/dead/:partition/:offset/retry", {
-    tags: ["queues"],
-    operationId: "retryDeadJob",
-    permission: onQueue("READ", "DESCRIBE_CONFIGS"),
-    summary: "Return one dead job to the queue, by its position in the dead-letter topic",
-    description: REDRIVE_PERMISSIONS,
-    params: JobParams,
-    querystring: querySchema({ mode: Mode }),
-    response,
+  app.post("/queues/:queue/dead/:partition/:offset/retry", {
+    schema: {
+      tags: ["queues"],
+      operationId: "retryDeadJob",
+      summary: "Return one dead job to the queue, by its position in the dead-letter topic",
+      description: REDRIVE_PERMISSIONS,
+      params: JobParams,
+      querystring: querySchema({ mode: Mode }),
+      response,
+    },
+    config: { permission: onQueue("READ", "DESCRIBE_CONFIGS") },
     async handler({ params, query, identity, engine, services: { queues } }, reply) {
       const control = await queues.jobControl();
       const target =
@@ -288,14 +305,16 @@ function singleJobRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/queues/:queue/dead/:partition/:offset", {
-    tags: ["queues"],
-    operationId: "discardDeadJob",
-    permission: onQueue("READ", "DESCRIBE_CONFIGS"),
-    summary: "Discard one dead job, by its position in the dead-letter topic; the dead letter remains there",
-    description: "Needs READ on the dead-letter topic.",
-    params: JobParams,
-    response,
+  app.delete("/queues/:queue/dead/:partition/:offset", {
+    schema: {
+      tags: ["queues"],
+      operationId: "discardDeadJob",
+      summary: "Discard one dead job, by its position in the dead-letter topic; the dead letter remains there",
+      description: "Needs READ on the dead-letter topic.",
+      params: JobParams,
+      response,
+    },
+    config: { permission: onQueue("READ", "DESCRIBE_CONFIGS") },
     async handler({ params, identity, engine, services: { queues } }, reply) {
       // Fails on Apache Kafka (QD9).
       await queues.jobControl();
@@ -307,14 +326,16 @@ function singleJobRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "POST", "/queues/:queue/delayed/:topic/:partition/:offset/run", {
-    tags: ["queues"],
-    operationId: "runJobNow",
-    permission: onQueue("READ"),
-    summary: "End the delay of one job",
-    description: "Needs READ on the topic.",
-    params: Type.Object({ ...JobParams.properties, topic: Type.String({ maxLength: 249 }) }),
-    response,
+  app.post("/queues/:queue/delayed/:topic/:partition/:offset/run", {
+    schema: {
+      tags: ["queues"],
+      operationId: "runJobNow",
+      summary: "End the delay of one job",
+      description: "Needs READ on the topic.",
+      params: Type.Object({ ...JobParams.properties, topic: Type.String({ maxLength: 249 }) }),
+      response,
+    },
+    config: { permission: onQueue("READ") },
     async handler({ params: { queue, ...job }, identity, services }, reply) {
       authorizeTopics(identity, "READ", [job.topic]);
       await services.queues.runNow(queue, job);

@@ -1,4 +1,6 @@
 /** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import { KEY_LIMITED_PAGES, URL_TOKEN_PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, isBackwardCursor, ReadReply, rejectRequest, strictObject, throwProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -6,7 +8,6 @@ import Type from "typebox";
 import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
-import { readJson } from "../body/read-json.ts";
 import { earlierPositions, refreshTopic } from "@vitrine/kafka-client";
 import { COMPRESSIBLE } from "../http/compression.ts";
 import { isNotModified } from "../http/etag.ts";
@@ -34,10 +35,9 @@ import { checkQuota } from "../access/quota.ts";
 import { followTail } from "../read/tail-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { isShared } from "../shared-tail/state/shared-record.ts";
-import { addRoute } from "./add-route.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
-import { ByMediaType, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { ByMediaType, PartitionParams, TopicParams, replies } from "./schemas.ts";
+import type { RouteScope } from "./scopes.ts";
 
 const JSON_TYPE = "application/json; charset=utf-8";
 const RecordTypes = ["application/json", "application/x-ndjson", "text/event-stream"] as const;
@@ -60,46 +60,51 @@ const ValuesReply = new ByMediaType({
 type ReadPath = "records" | "values";
 type ReadRequest = FastifyRequest<{ Params: { topic: string; partition?: number }; Querystring: ValuesReadQuery }>;
 
-export function recordRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
+export const recordRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context, gate } = app;
   const problems = [400, 404, 406, 410, 416, 422, 429, 503, 504];
   for (const [path, params, suffix] of [
     ["/topics/:topic", TopicParams, ""],
     ["/topics/:topic/partitions/:partition", PartitionParams, "OfPartition"],
   ] as const) {
-    addRoute(routes, "GET", `${path}/records`, {
-      tags: ["records"],
-      operationId: `readRecords${suffix}`,
-      permission: onTopic("READ"),
-      summary: suffix
-        ? "Like GET /topics/{topic}/records, for one partition"
-        : "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
-      params,
-      querystring: RecordsQuery,
-      options: COMPRESSIBLE,
-      response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
+    app.get(`${path}/records`, {
+      schema: {
+        tags: ["records"],
+        operationId: `readRecords${suffix}`,
+        summary: suffix
+          ? "Like GET /topics/{topic}/records, for one partition"
+          : "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
+        params,
+        querystring: RecordsQuery,
+        response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
+      },
+      config: { permission: onTopic("READ"), openTo: URL_TOKEN_PAGES, kafkaRequest: "Fetch" },
+      ...COMPRESSIBLE,
       handler: (request, reply) =>
         isKeyLookup(request) ? keyed(gate, request, reply) : serveRead(gate, request, reply, "records"),
     });
-    addRoute(routes, "GET", `${path}/values`, {
-      tags: ["records"],
-      operationId: `readValues${suffix}`,
-      permission: onTopic("READ"),
-      summary: suffix
-        ? "Like GET /topics/{topic}/values, for one partition"
-        : "Read bare values as lines, as NDJSON, or concatenated with raw=1",
-      description:
-        "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
-        "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
-      params,
-      querystring: ValuesReadQuery,
-      options: COMPRESSIBLE,
-      response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
+    app.get(`${path}/values`, {
+      schema: {
+        tags: ["records"],
+        operationId: `readValues${suffix}`,
+        summary: suffix
+          ? "Like GET /topics/{topic}/values, for one partition"
+          : "Read bare values as lines, as NDJSON, or concatenated with raw=1",
+        description:
+          "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
+          "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
+        params,
+        querystring: ValuesReadQuery,
+        response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
+      },
+      config: { permission: onTopic("READ"), openTo: URL_TOKEN_PAGES, kafkaRequest: "Fetch" },
+      ...COMPRESSIBLE,
       handler: (request, reply) => serveRead(gate, request, reply, "values"),
     });
   }
-  cursorInBody(routes, context, gate, "records");
-  cursorInBody(routes, context, gate, "values");
-}
+  cursorInBody(app, context, gate, "records");
+  cursorInBody(app, context, gate, "values");
+};
 
 const CursorBody = strictObject({
   cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }),
@@ -115,21 +120,29 @@ const CURSOR_READS = {
  * Adds a POST variant of a read route, because a cursor for hundreds of partitions exceeds the URL limits of servers
  * and proxies.
  */
-function cursorInBody(routes: RouteList, context: HttpContext, gate: TailGate, path: ReadPath): void {
+function cursorInBody(app: RouteScope, context: HttpContext, gate: TailGate, path: ReadPath): void {
   const route = CURSOR_READS[path];
   const { offset: _offset, since: _since, timestamp: _timestamp, cursor: _cursor, ...rest } = route.query.properties;
-  addRoute(routes, "POST", `/topics/:topic/${path}/read`, {
-    tags: ["records"],
-    operationId: route.operationId,
-    permission: onTopic("READ"),
-    summary: `Same as GET /topics/{topic}/${path}, for cursors that are too long for a URL`,
-    params: TopicParams,
-    querystring: querySchema(rest),
-    body: bodies({ "application/json": CursorBody }),
-    response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
-    options: { ...COMPRESSIBLE, config: { allowedWhenReadOnly: true } },
+  app.post(`/topics/:topic/${path}/read`, {
+    schema: {
+      tags: ["records"],
+      operationId: route.operationId,
+      summary: `Same as GET /topics/{topic}/${path}, for cursors that are too long for a URL`,
+      params: TopicParams,
+      querystring: querySchema(rest),
+      body: CursorBody,
+      response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
+    },
+    config: {
+      permission: onTopic("READ"),
+      allowedWhenReadOnly: true,
+      openTo: KEY_LIMITED_PAGES,
+      audit: "none",
+      kafkaRequest: "Fetch",
+    },
+    ...COMPRESSIBLE,
     async handler(request, reply) {
-      const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { cursor } = request.body;
       Object.assign(request.query, { cursor });
       return serveRead(gate, request, reply, path);
     },
@@ -290,7 +303,7 @@ function trailingFields(topic: TopicInfo, result: ReadResult): string {
 
 function resultHeaders(request: ReadRequest, reply: FastifyReply, topic: TopicInfo, result: ReadResult): void {
   reply.headers({
-    ...positionHeaders(request.url, topic, result),
+    ...positionHeaders(request.clientUrl, topic, result),
     "up-to-date": String(result.upToDate),
     vary: "Accept, Accept-Encoding, Origin",
   });

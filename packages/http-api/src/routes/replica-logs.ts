@@ -1,4 +1,5 @@
 /** GET /topics/{topic}/replica-logs: one snapshot of each replica's own log, and the brokers' reports behind it. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { type PartitionLogs, REPLICA_LOGS_PARTITIONS_MAX, ReplicaLogsReply } from "@vitrine/api";
 import type { NodeId, Uuid } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -16,30 +17,31 @@ import {
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { mayDescribeCluster, onCluster, onTopic } from "../access/permissions.ts";
-import type { RequestContext, RouteOptions } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { findTopicToRead, listedPartitions } from "../read/read-options.ts";
 import { ReplicaLogsQuery, reportQueryOf } from "../replica-logs/report-query.ts";
 import { requestReport } from "../replica-logs/request-report.ts";
-import { addRoute } from "./add-route.ts";
-import type { RouteList } from "./route-list.ts";
 import { replies, TopicParams } from "./schemas.ts";
 
 /** How long a broker may take before it counts as silent. An attached cluster may be far away. */
 const RESPONSE_TIMEOUT_MS = { own: 1_000, attached: 3_000 };
 
-export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: RouteOptions): void {
+export const replicaLogRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { ownReplicas, live } = app.apiOptions;
   let silentBrokers: SilentBrokers | undefined;
-  addRoute(routes, "GET", "/topics/:topic/replica-logs", {
-    tags: ["records"],
-    operationId: "describeReplicaLogs",
-    permission: onTopic("DESCRIBE"),
-    summary: "Describe each replica's own log, where it diverges, and who writes and reads it, as one snapshot",
-    description:
-      "Outlines, writers and readers need READ on the topic, and are null without it. The client ids of writers " +
-      "and readers need DESCRIBE on the cluster, and are empty without it.",
-    params: TopicParams,
-    querystring: ReplicaLogsQuery,
-    response: replies({ 200: ReplicaLogsReply }, [404, 422, 503]),
+  app.get("/topics/:topic/replica-logs", {
+    schema: {
+      tags: ["records"],
+      operationId: "describeReplicaLogs",
+      summary: "Describe each replica's own log, where it diverges, and who writes and reads it, as one snapshot",
+      description:
+        "Outlines, writers and readers need READ on the topic, and are null without it. The client ids of writers " +
+        "and readers need DESCRIBE on the cluster, and are empty without it.",
+      params: TopicParams,
+      querystring: ReplicaLogsQuery,
+      response: replies({ 200: ReplicaLogsReply }, [404, 422, 503]),
+    },
+    config: { permission: onTopic("DESCRIBE") },
     async handler(request, reply): Promise<ReplicaLogsReply> {
       const { context, engine, identity } = request;
       const topic = await findTopicToRead(engine, request);
@@ -81,24 +83,28 @@ export function replicaLogRoutes(routes: RouteList, { ownReplicas, live }: Route
       };
     },
   });
-}
+};
 
 /**
  * The report that another process requests from this broker. It names the topic by its id, which a recreated topic does
  * not share, and needs no metadata, so a starting or isolated broker responds at once.
  */
-export function replicaReportRoute(routes: RouteList, ownReplicas: OwnReplicaSource): void {
-  const internal = { permission: onCluster("CLUSTER_ACTION"), hide: true };
-  addRoute(routes, "GET", "/replica-reports/:id", {
-    ...internal,
-    params: Type.Object({ id: Type.String() }),
-    querystring: ReplicaLogsQuery,
+export const replicaReportRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { ownReplicas } = app.apiOptions;
+  if (ownReplicas === undefined) return;
+  app.get("/replica-reports/:id", {
+    schema: {
+      hide: true,
+      params: Type.Object({ id: Type.String() }),
+      querystring: ReplicaLogsQuery,
+    },
+    config: { permission: onCluster("CLUSTER_ACTION") },
     handler({ context, params, query }) {
       const partitions = query.partitions?.split(",").map(Number) ?? [];
       return ownReport(context, ownReplicas, params.id as Uuid, reportQueryOf(partitions, query));
     },
   });
-}
+};
 
 async function ownReport(
   context: RequestContext,

@@ -1,4 +1,5 @@
 /** Resends the dead letters of sink connectors. It needs no Connect worker. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectRequest, ResendReply } from "@vitrine/api";
 import { recordChanges } from "@vitrine/http-server";
 import { findTopic } from "@vitrine/kafka-client";
@@ -6,8 +7,6 @@ import { type LetterPosition, previewResend, resendLetters } from "@vitrine/queu
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
-import type { RouteList } from "./route-list.ts";
 import { replies, TopicParams } from "./schemas.ts";
 
 const POSITIONS_MAX = 100;
@@ -18,16 +17,18 @@ const ResendQuery = querySchema({
   dry_run: Type.Boolean(),
 });
 
-export function resendRoute(routes: RouteList): void {
-  addRoute(routes, "POST", "/topics/:topic/resend", {
-    tags: ["records"],
-    operationId: "resendLetters",
-    permission: onTopic("READ"),
-    summary: "Write a sink connector's dead letters to their original topics, each once",
-    description: "Needs WRITE on those, and READ on the groups TOPIC.redrive*.",
-    params: TopicParams,
-    querystring: ResendQuery,
-    response: replies({ 200: ResendReply }, [404, 409, 412, 422, 503]),
+export const resendRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.post("/topics/:topic/resend", {
+    schema: {
+      tags: ["records"],
+      operationId: "resendLetters",
+      summary: "Write a sink connector's dead letters to their original topics, each once",
+      description: "Needs WRITE on those, and READ on the groups TOPIC.redrive*.",
+      params: TopicParams,
+      querystring: ResendQuery,
+      response: replies({ 200: ResendReply }, [404, 409, 412, 422, 503]),
+    },
+    config: { permission: onTopic("READ") },
     async handler(request): Promise<ResendReply> {
       const { engine, params, query } = request;
       const positions = parsePositions(query.positions ?? "");
@@ -42,7 +43,7 @@ export function resendRoute(routes: RouteList): void {
       return previewResend(engine, topic, positions);
     },
   });
-}
+};
 
 function parsePositions(text: string): LetterPosition[] {
   const items = [...new Set(text.split(","))];

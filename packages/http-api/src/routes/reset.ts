@@ -1,33 +1,33 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectRequest, withSideEffects } from "@vitrine/api";
 import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyRequest } from "fastify";
 import { resetCluster, restoreProcesses } from "@vitrine/operations";
 import { liveMembersWarning } from "../groups/live-members-warning.ts";
-import type { RouteOptions } from "../options.ts";
-import { addRoute } from "./add-route.ts";
 import { removeFaults } from "./faults.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const RECOVER_WITHIN_MS = 90_000;
 const ATTEMPTS_MAX = 3;
 
-export function resetRoutes(routes: RouteList, options: RouteOptions): void {
+export const resetRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { apiOptions: options } = app;
   const { ephemeral, aroundReset } = options;
-  addRoute(routes, "POST", "/reset", {
-    tags: ["cluster"],
-    operationId: "resetCluster",
-    permission: ADMINISTRATOR_ONLY,
-    summary: "Delete all topics, records, groups, settings, quotas, user accounts, ACLs and fault rules",
-    description:
-      "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
-      "`--topic` or `--init` is restored. Topics created meanwhile " +
-      "may survive. A recreated topic has a new id. Producers keep working, including transactional ones. " +
-      "Stopped, frozen and isolated brokers are brought back first. " +
-      "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
-    options: { config: { runsAsNode: true } },
-    response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
+  app.post("/reset", {
+    schema: {
+      tags: ["cluster"],
+      operationId: "resetCluster",
+      summary: "Delete all topics, records, groups, settings, quotas, user accounts, ACLs and fault rules",
+      description:
+        "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
+        "`--topic` or `--init` is restored. Topics created meanwhile " +
+        "may survive. A recreated topic has a new id. Producers keep working, including transactional ones. " +
+        "Stopped, frozen and isolated brokers are brought back first. " +
+        "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
+      response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, runsAsNode: true },
     async handler(request, reply) {
       requireEphemeral(ephemeral, "reset");
       const local = options.security?.local;
@@ -43,7 +43,7 @@ export function resetRoutes(routes: RouteList, options: RouteOptions): void {
       return reply.code(204).send();
     },
   });
-}
+};
 
 /** Ends all injected failures, and then runs the reset, which resolves with null or the reason of its failure (FO5). */
 export async function afterRecovery(

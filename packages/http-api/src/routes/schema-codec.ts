@@ -1,46 +1,48 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply, rejectRequest, throwProblem } from "@vitrine/api";
-import { bodyMemory, jsonExpansion } from "@vitrine/http-server";
+import { bodyMemory, jsonExpansion, PAGES } from "@vitrine/http-server";
 import { onTopic } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
-import type { HttpContext } from "../options.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
-import { addRoute } from "./add-route.ts";
-import { bodies, replies, TopicParams } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { replies, TopicParams } from "./schemas.ts";
 
 const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
 
-export function schemaCodecRoutes(routes: RouteList, context: HttpContext): void {
-  const limits = { idleMs: context.limits.bufferedBodyIdleMs, bytesMax: context.limits.bufferedBodyBytes };
-  addRoute(routes, "POST", "/topics/:topic/decode", {
-    tags: ["records"],
-    operationId: "decodeWithSchema",
-    permission: onTopic("READ"),
-    summary: "Decode keys or values into JSON text that can be edited and encoded again",
-    params: TopicParams,
-    body: bodies({ "application/json": DecodeBody }),
-    response: replies({ 200: DecodeReply }, PROBLEMS),
-    options: { config: { allowedWhenReadOnly: true } },
+export const schemaCodecRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  const bodyLimit = context.limits.bufferedBodyBytes;
+  app.post("/topics/:topic/decode", {
+    schema: {
+      tags: ["records"],
+      operationId: "decodeWithSchema",
+      summary: "Decode keys or values into JSON text that can be edited and encoded again",
+      params: TopicParams,
+      body: DecodeBody,
+      response: replies({ 200: DecodeReply }, PROBLEMS),
+    },
+    config: { permission: onTopic("READ"), allowedWhenReadOnly: true, openTo: PAGES, audit: "none" },
+    bodyLimit,
     async handler(request): Promise<DecodeReply> {
-      const { items, part = "value", schema_headers: given = [] } = await readJson(request.raw, DecodeBody, limits);
+      const { items, part = "value", schema_headers: given = [] } = request.body;
       const values = items.map((base64) => Buffer.from(base64, "base64"));
       const headers = given.map((base64) => (base64 === null ? null : Buffer.from(base64, "base64")));
       const registry = await registryOf(request.context.schemas);
       return { items: await registry.decodeForEdit(request.params.topic, values, { part, headers }) };
     },
   });
-  addRoute(routes, "POST", "/topics/:topic/encode", {
-    tags: ["records"],
-    operationId: "encodeWithSchema",
-    permission: onTopic("DESCRIBE"),
-    summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
-    params: TopicParams,
-    body: bodies({ "application/json": EncodeBody }),
-    response: replies({ 200: EncodeReply }, PROBLEMS),
-    options: { config: { allowedWhenReadOnly: true } },
+  app.post("/topics/:topic/encode", {
+    schema: {
+      tags: ["records"],
+      operationId: "encodeWithSchema",
+      summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
+      params: TopicParams,
+      body: EncodeBody,
+      response: replies({ 200: EncodeReply }, PROBLEMS),
+    },
+    config: { permission: onTopic("DESCRIBE"), allowedWhenReadOnly: true, openTo: PAGES, audit: "none" },
+    bodyLimit,
     async handler(request): Promise<EncodeReply> {
-      const { items, part = "value" } = await readJson(request.raw, EncodeBody, limits);
+      const { items, part = "value" } = request.body;
       const invalid = items.findIndex((item) => item.cell_types !== undefined && !isCells(item.text));
       if (invalid !== -1)
         rejectRequest({
@@ -80,7 +82,7 @@ export function schemaCodecRoutes(routes: RouteList, context: HttpContext): void
       return { items: results };
     },
   });
-}
+};
 
 function isCells(text: string): boolean {
   // The text was only a string in the body. Its objects are garbage at once, so it just has to fit.

@@ -71,12 +71,12 @@ export function replies(
   return Object.fromEntries(section);
 }
 
-/** Body section of a route schema: schemas by media type. */
+/** The body of a route that reads the stream itself, by media type. These schemas only describe it. */
 export function bodies(types: Readonly<Record<string, object>>): Record<string, unknown> {
   return { content: Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }])) };
 }
 
 /** The fields of a route schema for a JSON body that may be omitted. */
-export function optionalBody(schema: object) {
-  return { body: bodies({ "application/json": schema }), "x-optional-body": true };
+export function optionalBody<Body extends TSchema>(body: Body) {
+  return { body, "x-optional-body": true } as const;
 }

@@ -1,4 +1,6 @@
 /** GET /topics/{topic}/search: streams the records that match a filter as they are found, with progress lines. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import { KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import {
   DEFAULT_SERDES,
@@ -15,9 +17,8 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { onTopic } from "../access/permissions.ts";
 import { problemText } from "../errors/error-reply.ts";
-import type { HttpContext, RequestContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { checkQuota } from "../access/quota.ts";
-import { readJson } from "../body/read-json.ts";
 import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -31,9 +32,7 @@ import { hasSerde } from "../serdes/decode-part.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../read/tail-gate.ts";
-import { addRoute } from "./add-route.ts";
-import { bodies, ByMediaType, replies, TopicParams } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 /** The interval between progress lines while no records match. */
 const PROGRESS_MS = 250;
@@ -94,52 +93,64 @@ const FOUND = new ByMediaType({ "application/x-ndjson": Type.String(), "text/csv
 
 type SearchRequest = FastifyRequest<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>;
 
-export function searchRoutes(routes: RouteList, context: HttpContext, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/search", {
-    tags: ["records"],
-    operationId: "searchRecords",
-    permission: onTopic("READ"),
-    summary: "Search a topic for records that match a filter, newest first",
-    description:
-      "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
-      "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
-      "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
-      "fields the filter could not check because decoding timed out; `deleted`, if present, counts offsets that " +
-      "were deleted before they were searched.",
-    params: TopicParams,
-    querystring: SearchQuery,
-    response: replies({ 200: FOUND }, [404, 422, 429, 503]),
+export const searchRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  app.get("/topics/:topic/search", {
+    schema: {
+      tags: ["records"],
+      operationId: "searchRecords",
+      summary: "Search a topic for records that match a filter, newest first",
+      description:
+        "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
+        "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
+        "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
+        "fields the filter could not check because decoding timed out; `deleted`, if present, counts offsets that " +
+        "were deleted before they were searched.",
+      params: TopicParams,
+      querystring: SearchQuery,
+      response: replies({ 200: FOUND }, [404, 422, 429, 503]),
+    },
+    config: { permission: onTopic("READ"), openTo: KEY_LIMITED_PAGES, kafkaRequest: "Fetch" },
     handler: (request, reply) => search(gate, request, reply),
   });
-  addRoute(routes, "POST", "/topics/:topic/search", {
-    tags: ["records"],
-    operationId: "searchRecordsFrom",
-    permission: onTopic("READ"),
-    summary: "Same as GET, for parameters that are too long for a URL",
-    params: TopicParams,
-    querystring: querySchema(inUrl),
-    body: bodies({ "application/json": SearchBody }),
-    response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
-    options: { config: { allowedWhenReadOnly: true } },
+  app.post("/topics/:topic/search", {
+    schema: {
+      tags: ["records"],
+      operationId: "searchRecordsFrom",
+      summary: "Same as GET, for parameters that are too long for a URL",
+      params: TopicParams,
+      querystring: querySchema(inUrl),
+      body: SearchBody,
+      response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
+    },
+    config: {
+      permission: onTopic("READ"),
+      allowedWhenReadOnly: true,
+      openTo: KEY_LIMITED_PAGES,
+      audit: "none",
+      kafkaRequest: "Fetch",
+    },
     async handler(request, reply) {
-      const body = await readJson(request.raw, SearchBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { body } = request;
       Object.assign(request.query, body);
       return search(gate, request, reply);
     },
   });
-  addRoute(routes, "GET", "/topics/:topic/serdes", {
-    tags: ["records"],
-    operationId: "getTopicSerdes",
-    permission: onTopic("READ"),
-    summary: "Get the serdes that SQL declares for a topic, which searches use by default",
-    params: TopicParams,
-    response: replies({ 200: SerdeParameters }, [404, 422, 503]),
+  app.get("/topics/:topic/serdes", {
+    schema: {
+      tags: ["records"],
+      operationId: "getTopicSerdes",
+      summary: "Get the serdes that SQL declares for a topic, which searches use by default",
+      params: TopicParams,
+      response: replies({ 200: SerdeParameters }, [404, 422, 503]),
+    },
+    config: { permission: onTopic("READ") },
     async handler(request): Promise<SerdeParameters> {
       const { name } = await findTopic(request.engine, request.params.topic);
       return serdeParameters(await request.context.declaredSerdes(name));
     },
   });
-}
+};
 
 async function search(gate: TailGate, request: SearchRequest, reply: FastifyReply) {
   const { context } = request;

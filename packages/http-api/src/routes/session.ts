@@ -1,4 +1,5 @@
 /** Session routes: describing the caller, signing in and out, changing the password, and issuing tickets. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   aclRow,
   ChangePasswordBody,
@@ -16,7 +17,6 @@ import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { unionOf } from "../access/key-limit.ts";
 import { actorOf } from "../access/caller.ts";
-import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { passwordLoginOf } from "../security/accounts.ts";
 import type { Authenticator } from "../security/authenticator.ts";
@@ -29,9 +29,7 @@ import {
   unsupported,
 } from "../security/requirements.ts";
 import { affectsScope } from "../security/token-scope.ts";
-import { addRoute } from "./add-route.ts";
-import { bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { replies } from "./schemas.ts";
 
 const TICKET_MS = 5 * 60_000;
 const TicketReply = Type.Object({
@@ -39,20 +37,24 @@ const TicketReply = Type.Object({
   expires_ms: Type.Integer(),
 });
 /** Anonymous callers can send these bodies, so the limits are tight. */
-const BODY_LIMITS = { bytesMax: 16 * 1024, idleMs: 10_000 };
-const READ_ONLY = { config: { allowedWhenReadOnly: true } };
+/** Anyone can send a sign-in, so its body has tighter limits than others. */
+const BODY_BYTES_MAX = 16 * 1024;
+const BODY_IDLE_MS = 10_000;
 
-export function sessionRoutes(routes: RouteList, context: HttpContext): void {
+export const sessionRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
   const { guard, security } = context;
 
-  addRoute(routes, "GET", "/session", {
-    permission: "public",
-    tags: ["security"],
-    operationId: "session",
-    summary: "Describe the caller: its principal, its permissions and whether it may control processes",
-    description: "Without credentials, `security.user` is null. An invalid Authorization header is rejected.",
-    security: [],
-    response: replies({ 200: SessionReply }, [401, 429, 503]),
+  app.get("/session", {
+    schema: {
+      tags: ["security"],
+      operationId: "session",
+      summary: "Describe the caller: its principal, its permissions and whether it may control processes",
+      description: "Without credentials, `security.user` is null. An invalid Authorization header is rejected.",
+      security: [],
+      response: replies({ 200: SessionReply }, [401, 429, 503]),
+    },
+    config: { permission: "public" },
     handler({ headers, identity, authenticationFailure }, reply) {
       // A session that cannot be checked now has not ended.
       const isReported = credentialsIn(headers) !== null || authenticationFailure?.problem.status === 503;
@@ -66,20 +68,23 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/session", {
-    permission: "public",
-    tags: ["security"],
-    operationId: "signIn",
-    summary: "Sign in with a password; sets the session cookie",
-    security: [],
-    body: bodies({ "application/json": SignInBody }),
-    response: replies({ 200: SessionReply }, [400, 401, 403, 415, 422, 429, 501, 503]),
-    options: READ_ONLY,
+  app.post("/session", {
+    schema: {
+      tags: ["security"],
+      operationId: "signIn",
+      summary: "Sign in with a password; sets the session cookie",
+      security: [],
+      body: SignInBody,
+      response: replies({ 200: SessionReply }, [400, 401, 403, 415, 422, 429, 501, 503]),
+    },
+    config: { permission: "public", allowedWhenReadOnly: true, audit: "none", bodyIdleMs: BODY_IDLE_MS },
+    bodyLimit: BODY_BYTES_MAX,
+    preParsing: async () => void authenticatorOf(context),
     async handler(request, reply) {
       const authenticator = authenticatorOf(context);
       if (!isSameOriginOrNoPage(request.headers))
         rejectMethod("pages from other origins cannot open a session; give them a token from POST /page-tokens");
-      const { username, password } = await readJson(request.raw, SignInBody, BODY_LIMITS);
+      const { username, password } = request.body;
       const login = await authenticator.checkPassword(request, username, password);
       if ("problem" in login) rejectUnauthenticated(login);
       const { cookie, identity } = authenticator.signIn(request, login);
@@ -88,14 +93,15 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/session", {
-    permission: "public",
-    tags: ["security"],
-    operationId: "logout",
-    summary: "End the browser session",
-    security: [],
-    response: replies({ 204: Type.Null() }, [403]),
-    options: { config: { ...READ_ONLY.config, skipsBodyGuard: true } },
+  app.delete("/session", {
+    schema: {
+      tags: ["security"],
+      operationId: "logout",
+      summary: "End the browser session",
+      security: [],
+      response: replies({ 204: Type.Null() }, [403]),
+    },
+    config: { permission: "public", allowedWhenReadOnly: true, skipsBodyGuard: true, audit: "none" },
     handler(request, reply) {
       const cookie = security?.authenticator ? security.authenticator.signOut(request) : guard.logout(request.headers);
       if (cookie === null) rejectMethod("a session can be ended only from this server's pages; send its Origin header");
@@ -103,19 +109,28 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "PUT", "/session/password", {
-    permission: { checkedBy: "requires the caller's current password" },
-    tags: ["security"],
-    operationId: "changePassword",
-    summary: "Change your password, which ends your other sessions and your page tokens",
-    body: bodies({ "application/json": ChangePasswordBody }),
-    response: replies({ 204: Type.Null() }, [400, 401, 403, 415, 422, 429, 501, 503, 504]),
+  app.put("/session/password", {
+    schema: {
+      tags: ["security"],
+      operationId: "changePassword",
+      summary: "Change your password, which ends your other sessions and your page tokens",
+      body: ChangePasswordBody,
+      response: replies({ 204: Type.Null() }, [400, 401, 403, 415, 422, 429, 501, 503, 504]),
+    },
+    config: {
+      permission: { checkedBy: "requires the caller's current password" },
+      audit: "detailed",
+      skipsMetadataReload: true,
+      bodyIdleMs: BODY_IDLE_MS,
+    },
+    bodyLimit: BODY_BYTES_MAX,
+    preParsing: async () => void authenticatorOf(context),
     async handler(request, reply) {
       const authenticator = authenticatorOf(context);
       const { accounts } = authenticator;
       if (accounts.changePassword === undefined) unsupported("passwords are managed by the attached cluster");
       const { user } = requirePasswordLogin(request.identity, "change a password");
-      const body = await readJson(request.raw, ChangePasswordBody, BODY_LIMITS);
+      const { body } = request;
       const checked = await authenticator.checkPassword(request, user, body.current_password);
       if ("problem" in checked) {
         if (checked.problem.status !== 401) rejectUnauthenticated(checked);
@@ -131,21 +146,27 @@ export function sessionRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/tickets", {
-    permission: { checkedBy: "requires a password, or the start-up token on a server without authentication" },
-    tags: ["security"],
-    operationId: "createTicket",
-    summary: "Create a single-use ticket for a browser session",
-    security: [{ token: [] }],
-    response: replies({ 201: TicketReply }, [401, 403, 501]),
-    options: { config: { ...READ_ONLY.config, skipsBodyGuard: true } },
+  app.post("/tickets", {
+    schema: {
+      tags: ["security"],
+      operationId: "createTicket",
+      summary: "Create a single-use ticket for a browser session",
+      security: [{ token: [] }],
+      response: replies({ 201: TicketReply }, [401, 403, 501]),
+    },
+    config: {
+      permission: { checkedBy: "requires a password, or the start-up token on a server without authentication" },
+      allowedWhenReadOnly: true,
+      skipsBodyGuard: true,
+      audit: "none",
+    },
     handler: (request, reply) =>
       reply
         .code(201)
         .header("cache-control", "no-store")
         .send({ ticket: issueTicket(context, request), expires_ms: TICKET_MS }),
   });
-}
+};
 
 function issueTicket({ guard, security }: HttpContext, { headers, identity }: FastifyRequest): string {
   if (security?.authenticator) {

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 /** The build writes only such names. The plugin would reject others too, but not all of them with 404. */
 const FILE_NAME = /^\w[\w.-]*$/;
 
-/** Prepares an area's instance for `sendFile`. A client that accepts gzip gets `NAME.gz`, if the build wrote one. */
+/** Prepares the instance for `sendFile`. A client that accepts gzip gets `NAME.gz`, if the build wrote one. */
 export async function registerStaticFiles(app: FastifyInstance): Promise<void> {
   await app.register(fastifyStatic, {
     serve: false,

@@ -1,29 +1,33 @@
 /** Applications of `vitrine/streams`, read from their `APPLICATION_ID-streams-status` topics. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectAs, StreamsDetail, StreamsList, type StreamsSummary } from "@vitrine/api";
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
 import { mergeReports, StatusReader, summaryOf } from "@vitrine/monitoring";
 import Type from "typebox";
 import { authorizeTopics, topicsDenial } from "../access/permissions.ts";
-import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const SUFFIX = "-streams-status";
 const CONCURRENT_READS = 16;
 
 const ApplicationParams = Type.Object({ application: Type.String({ description: "the application id" }) });
 
-export function streamsRoutes(routes: RouteList): void {
+export const streamsRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const reader = new StatusReader();
 
-  addRoute(routes, "GET", "/streams", {
-    tags: ["streams"],
-    operationId: "listStreamsApplications",
-    permission: { checkedBy: "includes only the applications whose status topic the caller may READ" },
-    summary: "List the vitrine/streams applications that publish status reports",
-    querystring: ListQuery,
-    response: replies({ 200: StreamsList }, [422]),
+  app.get("/streams", {
+    schema: {
+      tags: ["streams"],
+      operationId: "listStreamsApplications",
+      summary: "List the vitrine/streams applications that publish status reports",
+      querystring: ListQuery,
+      response: replies({ 200: StreamsList }, [422]),
+    },
+    config: {
+      permission: { checkedBy: "includes only the applications whose status topic the caller may READ" },
+      describesCluster: true,
+    },
     async handler(request, reply) {
       const { engine, identity } = request;
       const topics = [...engine.topics()]
@@ -48,13 +52,15 @@ export function streamsRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "GET", "/streams/:application", {
-    tags: ["streams"],
-    operationId: "describeStreamsApplication",
-    permission: { checkedBy: `requires READ on the topic APPLICATION${SUFFIX}` },
-    summary: "Describe an application: its topology with rates and dropped records, its instances and its tasks",
-    params: ApplicationParams,
-    response: replies({ 200: StreamsDetail }, [403, 404, 422, 503]),
+  app.get("/streams/:application", {
+    schema: {
+      tags: ["streams"],
+      operationId: "describeStreamsApplication",
+      summary: "Describe an application: its topology with rates and dropped records, its instances and its tasks",
+      params: ApplicationParams,
+      response: replies({ 200: StreamsDetail }, [403, 404, 422, 503]),
+    },
+    config: { permission: { checkedBy: `requires READ on the topic APPLICATION${SUFFIX}` }, describesCluster: true },
     async handler(request, reply) {
       const { engine, identity } = request;
       const { application: id } = request.params;
@@ -72,4 +78,4 @@ export function streamsRoutes(routes: RouteList): void {
       return mergeReports(id, reports, performance.now());
     },
   });
-}
+};

@@ -1,4 +1,5 @@
 /** Topic routes: create, list, describe, add partitions and delete. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   countTopics,
   CreateTopicBody,
@@ -15,23 +16,21 @@ import {
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic, SCHEMAS_DELETION_MESSAGE } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { KEY_LIMITED_PAGES } from "@vitrine/http-server";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
 import { discardedWritesOf, leaderEpochs, logBounds, putTopic } from "@vitrine/operations";
 import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
-import { readJson } from "../body/read-json.ts";
-import type { HttpContext, RequestContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
 import { listedPartitions } from "../read/read-options.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
-import { addRoute } from "./add-route.ts";
 import { checkMaxRecords, checkSameTopic, MaxRecordsQuery, wouldDeleteAll } from "./deletion-conditions.ts";
 import { NARROWER_DELETES } from "./narrower-deletes.ts";
 import { ListQuery, page } from "./page.ts";
-import { DryRunQuery, TopicParams, bodies, optionalBody, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
+import { DryRunQuery, TopicParams, optionalBody, replies } from "./schemas.ts";
 
 /** Responses for `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });
@@ -61,30 +60,34 @@ const EpochsQuery = querySchema({
 });
 const EPOCHS_DEFAULT = 10;
 
-export function topicRoutes(routes: RouteList, context: HttpContext): void {
-  const idleMs = context.limits.bufferedBodyIdleMs;
+export const topicRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const detailOf = async (caller: RequestContext, name: string, newFrom: number) =>
     describe(caller, await findTopic(caller.engine, name), newFrom);
 
-  addRoute(routes, "PUT", "/topics/:topic", {
-    tags: ["topics"],
-    operationId: "createTopic",
-    permission: { checkedBy: "needs CREATE on the topic or the cluster, and DESCRIBE on the topic" },
-    summary: "Create a topic, or verify that the existing topic matches",
-    params: TopicParams,
-    headers: Type.Object({ "if-none-match": Type.Optional(Type.Literal("*", { description: "412 if it exists" })) }),
-    querystring: ChangeQuery,
-    ...optionalBody(CreateTopicBody),
-    response: replies(
-      { 200: Type.Union([TopicDetail, WouldCreate]), 201: TopicDetail },
-      [400, 409, 412, 415, 422, 503, 504],
-    ),
+  app.put("/topics/:topic", {
+    schema: {
+      tags: ["topics"],
+      operationId: "createTopic",
+      summary: "Create a topic, or verify that the existing topic matches",
+      params: TopicParams,
+      headers: Type.Object({ "if-none-match": Type.Optional(Type.Literal("*", { description: "412 if it exists" })) }),
+      querystring: ChangeQuery,
+      ...optionalBody(CreateTopicBody),
+      response: replies(
+        { 200: Type.Union([TopicDetail, WouldCreate]), 201: TopicDetail },
+        [400, 409, 412, 415, 422, 503, 504],
+      ),
+    },
+    config: {
+      permission: { checkedBy: "needs CREATE on the topic or the cluster, and DESCRIBE on the topic" },
+      audit: "detailed",
+    },
     async handler(request, reply) {
       const name = request.params.topic;
       authorizeOnTopicOrCluster(request.identity, "CREATE", name);
       authorize(request.identity, "DESCRIBE", "TOPIC", [name]);
       checkName(name);
-      const body = await readJson(request.raw, CreateTopicBody, { idleMs, empty: {} });
+      const { body } = request;
       if (body.assignments !== undefined && (body.partitions !== undefined || body.replication !== undefined))
         rejectAs(
           "INVALID_REQUEST",
@@ -108,13 +111,15 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/topics", {
-    tags: ["topics"],
-    operationId: "listTopics",
-    permission: VISIBLE_TOPICS,
-    summary: "List topics by name",
-    querystring: ListTopicsQuery,
-    response: replies({ 200: TopicList }, [410, 422, 503]),
+  app.get("/topics", {
+    schema: {
+      tags: ["topics"],
+      operationId: "listTopics",
+      summary: "List topics by name",
+      querystring: ListTopicsQuery,
+      response: replies({ 200: TopicList }, [410, 422, 503]),
+    },
+    config: { permission: VISIBLE_TOPICS, openTo: KEY_LIMITED_PAGES },
     handler(request, reply) {
       const { prefix = "", internal = false } = request.query;
       const { engine, unavailableNodes } = contextAt(request.context, request.query.at);
@@ -126,14 +131,16 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/topics/:topic", {
-    tags: ["topics"],
-    operationId: "describeTopic",
-    permission: onTopic("DESCRIBE"),
-    summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
-    params: TopicParams,
-    querystring: PointInTimeQuery,
-    response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
+  app.get("/topics/:topic", {
+    schema: {
+      tags: ["topics"],
+      operationId: "describeTopic",
+      summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
+      params: TopicParams,
+      querystring: PointInTimeQuery,
+      response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
+    },
+    config: { permission: onTopic("DESCRIBE"), openTo: KEY_LIMITED_PAGES },
     async handler(request) {
       const { at } = request.query;
       const atContext = contextAt(request.context, at);
@@ -141,14 +148,16 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/topics/:topic/epochs", {
-    tags: ["topics"],
-    operationId: "listLeaderEpochs",
-    permission: onTopic("DESCRIBE"),
-    summary: "List each partition's leader epochs and their start offsets",
-    params: TopicParams,
-    querystring: EpochsQuery,
-    response: replies({ 200: LeaderEpochsList }, [404, 422]),
+  app.get("/topics/:topic/epochs", {
+    schema: {
+      tags: ["topics"],
+      operationId: "listLeaderEpochs",
+      summary: "List each partition's leader epochs and their start offsets",
+      params: TopicParams,
+      querystring: EpochsQuery,
+      response: replies({ 200: LeaderEpochsList }, [404, 422]),
+    },
+    config: { permission: onTopic("DESCRIBE") },
     async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
@@ -159,19 +168,21 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "PATCH", "/topics/:topic", {
-    tags: ["topics"],
-    operationId: "growTopic",
-    permission: onTopic("ALTER"),
-    summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
-    params: TopicParams,
-    querystring: ChangeQuery,
-    body: bodies({ "application/json": PatchTopicBody }),
-    response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
+  app.patch("/topics/:topic", {
+    schema: {
+      tags: ["topics"],
+      operationId: "growTopic",
+      summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
+      params: TopicParams,
+      querystring: ChangeQuery,
+      body: PatchTopicBody,
+      response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
+    },
+    config: { permission: onTopic("ALTER"), audit: "detailed" },
     async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
-      const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
+      const { partitions } = request.body;
       const validateOnly = request.query.dry_run === true;
       const isChanged = partitions !== topic.partitions.length;
       if (isChanged) await request.admin.createPartitions(topic.name, partitions, { validateOnly });
@@ -186,16 +197,21 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/topics/:topic", {
-    tags: ["topics"],
-    operationId: "deleteTopic",
-    permission: { checkedBy: "needs DELETE on the topic or the cluster" },
-    summary: "Delete a topic with all its records",
-    params: TopicParams,
-    options: { config: { narrower: NARROWER_DELETES } },
-    headers: IfMatchHeaders,
-    querystring: DeleteQuery,
-    response: replies({ 200: WouldDeleteRecords, 204: Type.Null() }, [403, 404, 412, 422, 503, 504]),
+  app.delete("/topics/:topic", {
+    schema: {
+      tags: ["topics"],
+      operationId: "deleteTopic",
+      summary: "Delete a topic with all its records",
+      params: TopicParams,
+      headers: IfMatchHeaders,
+      querystring: DeleteQuery,
+      response: replies({ 200: WouldDeleteRecords, 204: Type.Null() }, [403, 404, 412, 422, 503, 504]),
+    },
+    config: {
+      permission: { checkedBy: "needs DELETE on the topic or the cluster" },
+      narrower: NARROWER_DELETES,
+      audit: "detailed",
+    },
     async handler(request, reply) {
       const { engine } = request;
       const name = request.params.topic;
@@ -221,7 +237,7 @@ export function topicRoutes(routes: RouteList, context: HttpContext): void {
       return reply.code(204).send();
     },
   });
-}
+};
 
 function summary(topic: TopicInfo, unavailable: ReadonlySet<number>): TopicSummary {
   const counts = countTopics([topic], unavailable);

@@ -1,4 +1,5 @@
 /** GET /topics/{topic}/partitions/{partition}/trace: traces the next record through each stage. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem, rejectRequest, throwProblem } from "@vitrine/api";
 import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -7,18 +8,15 @@ import type { Static } from "typebox";
 import { fail, unreadable, findTopicWith } from "@vitrine/kafka-client";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, forwardToBroker } from "../groups/member-forward.ts";
-import type { RouteOptions, RequestContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { requestAsCaller } from "../http/proxy.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
-import type { TailGate } from "../read/tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
 import { beginTrace, streamTrace } from "../trace/record-trace.ts";
-import { addRoute } from "./add-route.ts";
 import { ByMediaType, PartitionParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const TraceQuery = querySchema({
   wait: Type.String({ ...DURATION, description: "how long to wait for the record; default 30s, at most 60s" }),
@@ -42,20 +40,25 @@ type TraceRequest = FastifyRequest<{
   Querystring: Static<typeof TraceQuery>;
 }>;
 
-export function traceRoutes(routes: RouteList, { followRecords: follower }: RouteOptions, gate: TailGate): void {
-  addRoute(routes, "GET", "/topics/:topic/partitions/:partition/trace", {
-    tags: ["records"],
-    operationId: "traceRecord",
-    permission: onTopic("READ"),
-    summary: "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
-    description:
-      "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +
-      "and last lines have only a `trace` field: `state` is waiting, then done, nothing (no record arrived) or " +
-      "moved (the leader changed).",
-    params: PartitionParams,
-    querystring: TraceQuery,
-    response: replies({ 200: new ByMediaType({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
-    options: { exposeHeadRoute: false },
+export const traceRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
+  const { followRecords: follower } = app.apiOptions;
+  app.get("/topics/:topic/partitions/:partition/trace", {
+    schema: {
+      tags: ["records"],
+      operationId: "traceRecord",
+      summary:
+        "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
+      description:
+        "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +
+        "and last lines have only a `trace` field: `state` is waiting, then done, nothing (no record arrived) or " +
+        "moved (the leader changed).",
+      params: PartitionParams,
+      querystring: TraceQuery,
+      response: replies({ 200: new ByMediaType({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
+    },
+    config: { permission: onTopic("READ") },
+    exposeHeadRoute: false,
     async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopicWith(engine, request.params.topic, request.params.partition);
@@ -75,7 +78,7 @@ export function traceRoutes(routes: RouteList, { followRecords: follower }: Rout
       );
     },
   });
-}
+};
 
 interface TraceExchange {
   readonly request: TraceRequest;

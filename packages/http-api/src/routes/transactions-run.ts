@@ -1,4 +1,5 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { recordTimeMs } from "@vitrine/kafka-client";
 import type { FaultSubject } from "@vitrine/core";
 import { chargeRequest, denialOf, type Identity } from "@vitrine/http-server";
@@ -16,39 +17,42 @@ import { querySchema } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { ProducerPool } from "../transactions/producer-pool.ts";
 import { rejectIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
-import type { TailGate } from "../read/tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
 import { encodeByTopic } from "../schemas/write-with-schema.ts";
-import { addRoute } from "./add-route.ts";
 import { readWholeBody } from "./produce.ts";
 import { bodies, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const RunQuery = querySchema({ timeout: WriteQuery.properties.timeout });
 /** A body up to this size is parsed for any caller, so that a denial can name the topic or group. */
 const UNAUTHORIZED_BYTES_MAX = 64 * 1024;
 
-export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
+export const transactionRunRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { gate } = app;
   // In router syntax, `::` is a literal colon.
-  addRoute(routes, "POST", "/transactions::run", {
-    tags: ["transactions"],
-    operationId: "runTransaction",
-    permission: {
-      checkedBy:
-        "needs WRITE on each topic and on the transactional id prefix vitrine-http-USER:, and READ on each group and its topics",
+  app.post("/transactions::run", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "runTransaction",
+      summary: "Atomically produce records to several topics and commit group offsets",
+      description:
+        'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +
+        '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
+        'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
+        'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
+        "group or lost the partitions, the response is 404 or 409 and nothing is committed. A group that is not in " +
+        "`members` must have no members, or the response is 409. Consumers see the whole transaction or, if the " +
+        "response is an error, none of it. Consumers with `isolation=uncommitted` see the records before the commit.",
+      querystring: RunQuery,
+      body: bodies({ "application/json": RunTransactionBody }),
+      response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
     },
-    summary: "Atomically produce records to several topics and commit group offsets",
-    description:
-      'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +
-      '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
-      'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
-      'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
-      "group or lost the partitions, the response is 404 or 409 and nothing is committed. A group that is not in " +
-      "`members` must have no members, or the response is 409. Consumers see the whole transaction or, if the " +
-      "response is an error, none of it. Consumers with `isolation=uncommitted` see the records before the commit.",
-    querystring: RunQuery,
-    body: bodies({ "application/json": RunTransactionBody }),
-    response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
+    config: {
+      permission: {
+        checkedBy:
+          "needs WRITE on each topic and on the transactional id prefix vitrine-http-USER:, and READ on each group and its topics",
+      },
+      audit: "none",
+    },
     async handler(request, reply) {
       const { engine } = request;
       const { producer, topics, transactionalProducers: producers, sessions } = request.services;
@@ -86,7 +90,7 @@ export function transactionRunRoutes(routes: RouteList, gate: TailGate): void {
       return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets) };
     },
   });
-}
+};
 
 function faultSubjectOf({ records }: TransactionBody): FaultSubject {
   const topics = Array.from(new Set(records.map(({ topic }) => topic)), (name) => ({ name, partitions: null }));

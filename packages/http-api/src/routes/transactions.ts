@@ -2,6 +2,7 @@
  * Transaction routes: list, describe and abort; list a partition's producers and abort its hanging transactions.
  * Running a transaction is in transactions-run.ts.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   AbortHangingReply,
   AbortTransactionReply,
@@ -24,10 +25,8 @@ import {
 import { onCluster, onTopic, onTransaction } from "../access/permissions.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "./add-route.ts";
 import { CoordinatorListQuery, ListQuery, page, pageOf } from "./page.ts";
 import { DryRunQuery, PartitionParams, replies } from "./schemas.ts";
-import type { RouteList } from "./route-list.ts";
 
 const TransactionParams = Type.Object({
   transaction: Type.String({
@@ -55,14 +54,19 @@ const ListProducersQuery = querySchema({
   open: Type.Boolean({ description: "only producers with an open transaction" }),
 });
 
-export function transactionRoutes(routes: RouteList): void {
-  addRoute(routes, "GET", "/transactions", {
-    tags: ["transactions"],
-    operationId: "listTransactions",
-    permission: { checkedBy: "includes only the transactional ids that the caller may DESCRIBE" },
-    summary: "List transactional ids with their last transaction",
-    querystring: ListTransactionsQuery,
-    response: replies({ 200: TransactionList }, [422, 503]),
+export const transactionRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/transactions", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "listTransactions",
+      summary: "List transactional ids with their last transaction",
+      querystring: ListTransactionsQuery,
+      response: replies({ 200: TransactionList }, [422, 503]),
+    },
+    config: {
+      permission: { checkedBy: "includes only the transactional ids that the caller may DESCRIBE" },
+      describesCluster: true,
+    },
     async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state, open, positions } = request.query;
@@ -81,13 +85,15 @@ export function transactionRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "GET", "/transactions/:transaction", {
-    tags: ["transactions"],
-    operationId: "describeTransaction",
-    permission: onTransaction("DESCRIBE"),
-    summary: "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
-    params: TransactionParams,
-    response: replies({ 200: Transaction }, [404, 422, 503]),
+  app.get("/transactions/:transaction", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "describeTransaction",
+      summary: "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
+      params: TransactionParams,
+      response: replies({ 200: Transaction }, [404, 422, 503]),
+    },
+    config: { permission: onTransaction("DESCRIBE"), describesCluster: true },
     async handler(request, reply) {
       const { admin } = request;
       const found = await admin.describeTransaction(request.params.transaction).then(transactionOf);
@@ -96,18 +102,20 @@ export function transactionRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "POST", "/transactions/:transaction/abort", {
-    tags: ["transactions"],
-    operationId: "abortTransaction",
-    permission: onTransaction("WRITE"),
-    summary: "Abort a transactional id's open transaction and fence its producer",
-    description:
-      "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
-      "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
-    params: TransactionParams,
-    headers: IfMatchHeaders,
-    querystring: DryRunQuery,
-    response: replies({ 200: AbortTransactionReply }, [404, 409, 412, 422, 503]),
+  app.post("/transactions/:transaction/abort", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "abortTransaction",
+      summary: "Abort a transactional id's open transaction and fence its producer",
+      description:
+        "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
+        "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
+      params: TransactionParams,
+      headers: IfMatchHeaders,
+      querystring: DryRunQuery,
+      response: replies({ 200: AbortTransactionReply }, [404, 409, 412, 422, 503]),
+    },
+    config: { permission: onTransaction("WRITE"), audit: "detailed", skipsMetadataReload: true },
     async handler(request) {
       const { engine, admin } = request;
       const { transaction: name } = request.params;
@@ -123,14 +131,16 @@ export function transactionRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "GET", "/topics/:topic/partitions/:partition/producers", {
-    tags: ["transactions"],
-    operationId: "listProducers",
-    permission: onTopic("READ"),
-    summary: "List a partition's active producers and their open transactions",
-    params: PartitionParams,
-    querystring: ListProducersQuery,
-    response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
+  app.get("/topics/:topic/partitions/:partition/producers", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "listProducers",
+      summary: "List a partition's active producers and their open transactions",
+      params: PartitionParams,
+      querystring: ListProducersQuery,
+      response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
+    },
+    config: { permission: onTopic("READ") },
     async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
@@ -149,20 +159,25 @@ export function transactionRoutes(routes: RouteList): void {
     },
   });
 
-  addRoute(routes, "POST", "/topics/:topic/partitions/:partition/producers/:producer/abort", {
-    tags: ["transactions"],
-    operationId: "abortHangingTransaction",
-    permission: [...onCluster("ALTER"), ...onTopic("READ")],
-    summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
-    description:
-      "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
-      "transaction; abort it by its transactional id instead.",
-    // A transaction whose id is hidden from the caller would look like a hanging one.
-    options: { config: { runsAsNode: true } },
-    params: ProducerParams,
-    headers: IfMatchHeaders,
-    querystring: DryRunQuery,
-    response: replies({ 200: AbortHangingReply }, [404, 409, 412, 422, 503]),
+  app.post("/topics/:topic/partitions/:partition/producers/:producer/abort", {
+    schema: {
+      tags: ["transactions"],
+      operationId: "abortHangingTransaction",
+      summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
+      description:
+        "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
+        "transaction; abort it by its transactional id instead.",
+      params: ProducerParams,
+      headers: IfMatchHeaders,
+      querystring: DryRunQuery,
+      response: replies({ 200: AbortHangingReply }, [404, 409, 412, 422, 503]),
+    },
+    config: {
+      permission: [...onCluster("ALTER"), ...onTopic("READ")],
+      // A transaction whose id is hidden from the caller would look like a hanging one.
+      runsAsNode: true,
+      audit: "detailed",
+    },
     async handler(request) {
       const { engine, admin } = request;
       const { topic: name, partition, producer: producerId } = request.params;
@@ -182,4 +197,4 @@ export function transactionRoutes(routes: RouteList): void {
       return reply;
     },
   });
-}
+};

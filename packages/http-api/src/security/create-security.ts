@@ -8,9 +8,7 @@ import {
   credentialsIn,
   type HttpSecurity,
   type Identity,
-  routeName,
   UNSECURED,
-  URL_TOKEN_ROUTES,
   urlTokenOf,
 } from "@vitrine/http-server";
 import { isAdministrator, UNRESTRICTED } from "@vitrine/security";
@@ -58,11 +56,7 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
     // Without its address, a caller would escape the ACLs that deny a host.
     if (request.socket.remoteAddress === undefined) return unavailable("the connection is closed");
     const token = urlTokenOf(request.raw);
-    if (
-      authenticator &&
-      token !== undefined &&
-      URL_TOKEN_ROUTES.has(routeName(request.method, request.routeOptions.url ?? ""))
-    )
+    if (authenticator && token !== undefined && request.routeOptions.config.openTo?.includes("url-token"))
       return authenticator.authenticateUrlToken(token, request);
     const credentials = credentialsIn(request.headers);
     if (credentials?.kind !== "node") {

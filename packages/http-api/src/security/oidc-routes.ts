@@ -1,26 +1,27 @@
 /** /oidc/login and /oidc/callback: console sign-in with an OpenID Connect provider. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { rejectRequest } from "@vitrine/api";
 import { loginEpoch, userNames } from "@vitrine/core";
 import Type from "typebox";
 import { withoutPrefix } from "../http/path-prefix.ts";
 import { querySchema } from "../http/query.ts";
-import type { HttpContext } from "../options.ts";
-import { addRoute } from "../routes/add-route.ts";
 import { NOT_LOADED } from "./rejections.ts";
 import { authenticatorOf, rejectUnauthenticated, unsupported } from "./requirements.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
-export function oidcRoutes(routes: RouteList, context: HttpContext): void {
+export const oidcRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
   const enabled = () => {
     const authenticator = authenticatorOf(context);
     const oidc = authenticator.oidc ?? unsupported("OIDC sign-in is not configured; set vitrine.oidc.issuer.url");
     return { authenticator, oidc };
   };
 
-  addRoute(routes, "GET", "/oidc/login", {
-    permission: "public",
-    hide: true,
-    querystring: querySchema({ next: Type.String({ maxLength: 2_000 }) }),
+  app.get("/oidc/login", {
+    schema: {
+      hide: true,
+      querystring: querySchema({ next: Type.String({ maxLength: 2_000 }) }),
+    },
+    config: { permission: "public" },
     async handler(request, reply) {
       const { authenticator, oidc } = enabled();
       // The callback is served at the root, also for a cluster under /clusters/NAME.
@@ -35,10 +36,12 @@ export function oidcRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "GET", "/oidc/callback", {
-    permission: "public",
-    hide: true,
-    querystring: Type.Object({}, { additionalProperties: true }),
+  app.get("/oidc/callback", {
+    schema: {
+      hide: true,
+      querystring: Type.Object({}, { additionalProperties: true }),
+    },
+    config: { permission: "public" },
     async handler(request, reply) {
       const { authenticator, oidc } = enabled();
       if (!authenticator.accounts.isLoaded()) rejectUnauthenticated(NOT_LOADED);
@@ -62,7 +65,7 @@ export function oidcRoutes(routes: RouteList, context: HttpContext): void {
       }
     },
   });
-}
+};
 
 /** Browsers read `//host` and `/\host` as another server, and ignore tabs and line breaks in between. */
 export function localPath(next: string): string {

@@ -1,4 +1,5 @@
 /** /tokens and /page-tokens. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   ApiTokenList,
   type ApiTokenRow,
@@ -14,36 +15,35 @@ import type { Identity } from "@vitrine/http-server";
 import { isAdministrator } from "@vitrine/security";
 import Type from "typebox";
 import { actorOf } from "../access/caller.ts";
-import { readJson } from "../body/read-json.ts";
 import { querySchema } from "../http/query.ts";
 import type { HttpContext } from "../options.ts";
-import { addRoute } from "../routes/add-route.ts";
 import { ListQuery, page } from "../routes/page.ts";
-import { bodies, replies } from "../routes/schemas.ts";
+import { replies } from "../routes/schemas.ts";
 import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
 import { apiTokenScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
 import { newApiToken } from "./tokens.ts";
 import { DEFAULT_RATE_PER_SECOND } from "./url-tokens.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
 const API_TOKEN_DAYS = 90;
 const DAY_MS = 86_400_000;
 const PAGE_TOKEN_SECONDS = 300;
 
-export function tokenRoutes(routes: RouteList, context: HttpContext): void {
-  const bodyLimits = { idleMs: context.limits.bufferedBodyIdleMs };
+export const tokenRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
   const store = (): TokenStore =>
     authenticatorOf(context).accounts.tokens ?? unsupported("an attached cluster has no API tokens; use a password");
 
-  addRoute(routes, "GET", "/tokens", {
-    permission: { checkedBy: "lists the caller's own tokens, or all tokens for an administrator" },
-    tags: ["security"],
-    operationId: "listTokens",
-    summary: "List your API tokens; administrators see those of all users",
-    querystring: querySchema({ ...ListQuery.properties, owner: Type.String({ description: "a user name" }) }),
-    response: replies({ 200: ApiTokenList }, [401, 422, 501]),
+  app.get("/tokens", {
+    schema: {
+      tags: ["security"],
+      operationId: "listTokens",
+      summary: "List your API tokens; administrators see those of all users",
+      querystring: querySchema({ ...ListQuery.properties, owner: Type.String({ description: "a user name" }) }),
+      response: replies({ 200: ApiTokenList }, [401, 422, 501]),
+    },
+    config: { permission: { checkedBy: "lists the caller's own tokens, or all tokens for an administrator" } },
     handler(request, reply) {
       const { owner } = request.query;
       const tokens = [...store().all().values()].filter(
@@ -53,16 +53,22 @@ export function tokenRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/tokens", {
-    permission: { checkedBy: "requires a password or a session; the token has at most the caller's permissions" },
-    tags: ["security"],
-    operationId: "createToken",
-    summary: "Create an API token with your permissions or some of them, or a URL token",
-    body: bodies({ "application/json": CreateApiTokenBody }),
-    response: replies({ 201: CreatedApiToken }, [400, 401, 403, 415, 422, 501, 503, 504]),
+  app.post("/tokens", {
+    schema: {
+      tags: ["security"],
+      operationId: "createToken",
+      summary: "Create an API token with your permissions or some of them, or a URL token",
+      body: CreateApiTokenBody,
+      response: replies({ 201: CreatedApiToken }, [400, 401, 403, 415, 422, 501, 503, 504]),
+    },
+    config: {
+      permission: { checkedBy: "requires a password or a session; the token has at most the caller's permissions" },
+      audit: "detailed",
+    },
+    preParsing: async () => void store(),
     async handler(request, reply) {
       const tokens = store();
-      const body = await readJson(request.raw, CreateApiTokenBody, bodyLimits);
+      const { body } = request;
       const { days, ...creator } = tokenTerms(context, request.identity, body.expires_in_days);
       if ((body.scope ?? body.url) !== undefined) requireScopes(context);
       const scope = apiTokenScope(request.identity, body);
@@ -76,13 +82,15 @@ export function tokenRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "DELETE", "/tokens/:id", {
-    permission: { checkedBy: "only the token's owner and administrators find it" },
-    tags: ["security"],
-    operationId: "revokeToken",
-    summary: "Revoke an API token and the page tokens created with it",
-    params: Type.Object({ id: Type.String({ description: "token id" }) }),
-    response: replies({ 204: Type.Null() }, [401, 404, 501, 503, 504]),
+  app.delete("/tokens/:id", {
+    schema: {
+      tags: ["security"],
+      operationId: "revokeToken",
+      summary: "Revoke an API token and the page tokens created with it",
+      params: Type.Object({ id: Type.String({ description: "token id" }) }),
+      response: replies({ 204: Type.Null() }, [401, 404, 501, 503, 504]),
+    },
+    config: { permission: { checkedBy: "only the token's owner and administrators find it" }, audit: "detailed" },
     async handler(request, reply) {
       const token = store().all().get(request.params.id);
       // The id is not repeated, because a caller may have sent the whole token by mistake.
@@ -94,20 +102,23 @@ export function tokenRoutes(routes: RouteList, context: HttpContext): void {
     },
   });
 
-  addRoute(routes, "POST", "/page-tokens", {
-    permission: { checkedBy: "the caller must have each requested permission" },
-    tags: ["security"],
-    operationId: "createPageToken",
-    summary: "Create a short-lived token for a web page, limited to the named topics, operations and keys",
-    body: bodies({ "application/json": CreatePageTokenBody }),
-    response: replies({ 201: CreatedPageToken }, [400, 401, 403, 415, 422, 501]),
+  app.post("/page-tokens", {
+    schema: {
+      tags: ["security"],
+      operationId: "createPageToken",
+      summary: "Create a short-lived token for a web page, limited to the named topics, operations and keys",
+      body: CreatePageTokenBody,
+      response: replies({ 201: CreatedPageToken }, [400, 401, 403, 415, 422, 501]),
+    },
+    config: { permission: { checkedBy: "the caller must have each requested permission" }, audit: "none" },
+    preParsing: async () => void authenticatorOf(context),
     async handler(request, reply) {
       const authenticator = authenticatorOf(context);
       requireScopes(context);
       const { identity } = request;
       const login = identity.method === "page-token" ? null : loginOf(identity);
       if (login === null) rejectMethod("a page token cannot create tokens; use a password or an API token");
-      const body = await readJson(request.raw, CreatePageTokenBody, bodyLimits);
+      const { body } = request;
       const nowMs = Date.now();
       const requestedMs = nowMs + (body.expires_in_s ?? PAGE_TOKEN_SECONDS) * 1_000;
       const expiresMs = Math.floor(Math.min(requestedMs, identity.expiresMs ?? Infinity));
@@ -120,7 +131,7 @@ export function tokenRoutes(routes: RouteList, context: HttpContext): void {
       return reply.code(201).header("cache-control", "no-store").send(created);
     },
   });
-}
+};
 
 /** HA10, HA12. Call it after reading the body, which a caller can delay until its credentials have been revoked. */
 function tokenTerms(

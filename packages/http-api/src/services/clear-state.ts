@@ -1,11 +1,11 @@
 /** The state that outlives the records of a clear: it resets that of the SQL service, and names the rest. */
 import { clearCluster } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
-import type { RouteOptions } from "../options.ts";
+import type { ApiOptions } from "../options.ts";
 import { COMMAND_TOPIC } from "../serdes/sql-catalogs.ts";
 import { callSql } from "./call-sql.ts";
 
-type Services = Pick<RouteOptions, "services" | "serviceReports">;
+type Services = Pick<ApiOptions, "services" | "serviceReports">;
 
 /** A step waits up to 60 s for the queries of a crashed server. The commands give up after 120 s. */
 const STEP_TIMEOUT_MS = 90_000;

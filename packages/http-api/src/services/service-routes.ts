@@ -2,13 +2,13 @@
  * Proxies services that have their own ports (Kafka Connect) under `/services/NAME`, because a page may call only its
  * own server. The guard has already checked the request, so the headers that it checked are not forwarded.
  */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { urlToHttpOptions } from "node:url";
 import { rejectRequest } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { NoResponseError, type ProxyTarget, proxyRequest } from "../http/proxy.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
 /** Addresses by service name. Null if the service could not bind its port. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;
@@ -20,34 +20,40 @@ const RESPONSE_TIMEOUT_MS = 90_000;
 /** The service evaluates them, or rejects the request. */
 const PRECONDITIONS = ["if-match", "if-none-match"] as const;
 
-export function serviceRoutes(routes: RouteList, addresses: () => ServiceAddresses): void {
-  routes.route<{ Params: { name: string; "*": string } }>({
-    method: ["GET", "POST", "PUT", "PATCH", "DELETE"],
-    url: "/services/:name/*",
-    // The service rejects writes itself.
-    config: {
-      allowedWhenReadOnly: true,
-      skipsBodyGuard: true,
-      preconditions: PRECONDITIONS,
-      permission: { checkedBy: "the service authorizes the request" },
-    },
-    schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
-    handler(request, reply) {
-      const { url, params, headers } = request;
-      const prefix = `/services/${params.name}`;
-      const onward = {
-        path: url.slice(url.indexOf(`${prefix}/`) + prefix.length),
-        headers: objectOf(
-          PRECONDITIONS.flatMap((name) => (headers[name] === undefined ? [] : [[name, headers[name]]])),
-        ),
-        idleTimeoutMs: RESPONSE_TIMEOUT_MS,
-      };
-      return callService(request, addresses(), params.name, (target) =>
-        proxyRequest(request, reply, { ...target, ...onward }),
-      );
-    },
-  });
-}
+export const serviceRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const addresses = app.context.serviceAddresses;
+  for (const method of ["GET", "POST", "PUT", "PATCH", "DELETE"] as const)
+    app.route<{ Params: { name: string; "*": string } }>({
+      method,
+      url: "/services/:name/*",
+      // The service rejects writes itself.
+      config: {
+        allowedWhenReadOnly: true,
+        skipsBodyGuard: true,
+        preconditions: PRECONDITIONS,
+        // The service decides which of its reads a page may use.
+        openTo: method === "GET" ? ["page-token"] : [],
+        audit: "detailed",
+        skipsMetadataReload: true,
+        permission: { checkedBy: "the service authorizes the request" },
+      },
+      schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
+      handler(request, reply) {
+        const { url, params, headers } = request;
+        const prefix = `/services/${params.name}`;
+        const onward = {
+          path: url.slice(url.indexOf(`${prefix}/`) + prefix.length),
+          headers: objectOf(
+            PRECONDITIONS.flatMap((name) => (headers[name] === undefined ? [] : [[name, headers[name]]])),
+          ),
+          idleTimeoutMs: RESPONSE_TIMEOUT_MS,
+        };
+        return callService(request, addresses(), params.name, (target) =>
+          proxyRequest(request, reply, { ...target, ...onward }),
+        );
+      },
+    });
+};
 
 /** Rejects the request if the service is unknown or does not respond to `send`. */
 export async function callService<Result>(

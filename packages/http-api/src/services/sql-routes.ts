@@ -1,18 +1,17 @@
 /** Forwards `/sql` and everything below it to the SQL service, which authorizes each statement as the caller. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { IncomingMessage } from "node:http";
 import { kafkaProblem, throwProblem } from "@vitrine/api";
-import { clientHeaders } from "@vitrine/http-server";
+import { clientHeaders, PAGES } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
 import { isEventSource } from "../errors/error-reply.ts";
 import { sendUpstream } from "../http/proxy.ts";
 import { querySchema } from "../http/query.ts";
-import { addRoute } from "../routes/add-route.ts";
 import { bodies, ByMediaType, replies, TopicParams } from "../routes/schemas.ts";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
 import { callService, type ServiceAddresses } from "./service-routes.ts";
-import type { RouteList } from "../routes/route-list.ts";
 
 const SERVICE = "ksql";
 /** Until the response begins. It covers the longest ASSERT. */
@@ -32,9 +31,8 @@ const RESPONSE_HEADERS = [
 ] as const;
 const LF = 0x0a;
 
+/** The service also rejects changes on a read-only cluster, and those of a page token (XC18). */
 const permission = { checkedBy: "the SQL service authorizes each topic and subject that a statement uses" };
-/** The service rejects changes itself. */
-const options = { config: { allowedWhenReadOnly: true } };
 
 const Text = Type.String();
 const Strings = Type.Record(Text, Text);
@@ -45,75 +43,95 @@ const SCRIPT_BODY = bodies({
   "application/json": Type.Object({ sql: Text, properties: Type.Optional(Strings), variables: Type.Optional(Strings) }),
 });
 
-export function sqlRoutes(routes: RouteList, addresses: () => ServiceAddresses): void {
+export const sqlRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const addresses = app.context.serviceAddresses;
   const handler = (request: FastifyRequest, reply: FastifyReply) => forward(request, reply, addresses());
-  const common = { permission, options, handler, tags: ["sql"] };
-  addRoute(routes, "POST", "/sql", {
-    ...common,
-    operationId: "runSql",
-    summary: "Run SQL statements; the last one may be a push or pull query",
-    description: "The problem document of an invalid statement has `line`, `column`, `offset` and `error_code`.",
-    querystring: querySchema({
-      format: Type.String({ description: "ndjson (default), sse or csv; replaces the Accept header" }),
-      from: Type.String({
-        description: "where a push query starts: earliest, latest, or current for a table's rows and a stream's end",
+  app.post("/sql", {
+    schema: {
+      tags: ["sql"],
+      operationId: "runSql",
+      summary: "Run SQL statements; the last one may be a push or pull query",
+      description: "The problem document of an invalid statement has `line`, `column`, `offset` and `error_code`.",
+      querystring: querySchema({
+        format: Type.String({ description: "ndjson (default), sse or csv; replaces the Accept header" }),
+        from: Type.String({
+          description: "where a push query starts: earliest, latest, or current for a table's rows and a stream's end",
+        }),
       }),
-    }),
-    body: SCRIPT_BODY,
-    response: replies(
-      { 200: new ByMediaType({ "application/x-ndjson": Text, "text/event-stream": Text, "text/csv": Text }) },
-      [400, 403, 406, 413, 429, 503],
-    ),
+      body: SCRIPT_BODY,
+      response: replies(
+        { 200: new ByMediaType({ "application/x-ndjson": Text, "text/event-stream": Text, "text/csv": Text }) },
+        [400, 403, 406, 413, 429, 503],
+      ),
+    },
+    config: { permission, allowedWhenReadOnly: true, openTo: ["page-token"], audit: "none" },
+    handler,
   });
-  addRoute(routes, "POST", "/sql/check", {
-    ...common,
-    operationId: "checkSql",
-    summary: "Find the errors in SQL statements without running them",
-    body: SCRIPT_BODY,
-    response: replies({ 200: Type.Object({ errors: Objects }) }, [400, 413, 503]),
+  app.post("/sql/check", {
+    schema: {
+      tags: ["sql"],
+      operationId: "checkSql",
+      summary: "Find the errors in SQL statements without running them",
+      body: SCRIPT_BODY,
+      response: replies({ 200: Type.Object({ errors: Objects }) }, [400, 413, 503]),
+    },
+    config: { permission, allowedWhenReadOnly: true, openTo: ["page-token"], audit: "none" },
+    handler,
   });
-  addRoute(routes, "GET", "/sql/catalog", {
-    ...common,
-    operationId: "sqlCatalog",
-    summary: "List streams, tables, types, functions and queries",
-    response: replies(
-      { 200: Type.Object({ sources: Objects, types: Objects, functions: Objects, queries: Objects }) },
-      [503],
-    ),
+  app.get("/sql/catalog", {
+    schema: {
+      tags: ["sql"],
+      operationId: "sqlCatalog",
+      summary: "List streams, tables, types, functions and queries",
+      response: replies(
+        { 200: Type.Object({ sources: Objects, types: Objects, functions: Objects, queries: Objects }) },
+        [503],
+      ),
+    },
+    config: { permission, allowedWhenReadOnly: true, openTo: ["page-token"] },
+    handler,
   });
-  addRoute(routes, "GET", "/sql/topics/:topic/columns", {
-    ...common,
-    permission: onTopic("READ"),
-    operationId: "inferSqlColumns",
-    summary: "Infer the columns of a topic from its schemas or records",
-    params: TopicParams,
-    response: replies({ 200: Type.Object({ columns: Columns, create_statement: Text }) }, [400, 404, 503]),
+  app.get("/sql/topics/:topic/columns", {
+    schema: {
+      tags: ["sql"],
+      operationId: "inferSqlColumns",
+      summary: "Infer the columns of a topic from its schemas or records",
+      params: TopicParams,
+      response: replies({ 200: Type.Object({ columns: Columns, create_statement: Text }) }, [400, 404, 503]),
+    },
+    config: { permission: onTopic("READ"), allowedWhenReadOnly: true, openTo: ["page-token"] },
+    handler,
   });
-  addRoute(routes, "GET", "/sql/tables/:name/changes", {
-    ...common,
-    operationId: "watchSqlTable",
-    summary: "Stream a table's rows and then its changes, as server-sent events",
-    params: Type.Object({ name: Text }),
-    querystring: querySchema({
-      cursor: Type.String({ description: "the id of the last event received; Last-Event-ID takes precedence" }),
-    }),
-    response: replies({ 200: new ByMediaType({ "text/event-stream": Text }) }, [400, 403, 404, 429, 503]),
+  app.get("/sql/tables/:name/changes", {
+    schema: {
+      tags: ["sql"],
+      operationId: "watchSqlTable",
+      summary: "Stream a table's rows and then its changes, as server-sent events",
+      params: Type.Object({ name: Text }),
+      querystring: querySchema({
+        cursor: Type.String({ description: "the id of the last event received; Last-Event-ID takes precedence" }),
+      }),
+      response: replies({ 200: new ByMediaType({ "text/event-stream": Text }) }, [400, 403, 404, 429, 503]),
+    },
+    // Without security, the service would run any statement, so a records-only origin can only watch tables (HS11).
+    config: { permission, allowedWhenReadOnly: true, openTo: [...PAGES, "url-token"] },
+    handler,
   });
   // ksqlDB's API.
-  routes.route({
+  app.route({
     method: ["GET", "POST"],
     url: "/sql/*",
-    config: { ...options.config, permission, skipsBodyGuard: true },
+    config: { permission, allowedWhenReadOnly: true, skipsBodyGuard: true, openTo: ["page-token"], audit: "none" },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler,
   });
-}
+};
 
 async function forward(request: FastifyRequest, reply: FastifyReply, addresses: ServiceAddresses): Promise<void> {
   const headers: Record<string, string> = clientHeaders(request, request.context.pathPrefix);
   for (const name of REQUEST_HEADERS)
     if (request.headers[name] !== undefined) headers[name] = String(request.headers[name]);
-  const path = request.url.replace(/^(?:\/v1)?\/[^/?]*/, "/sql");
+  const path = request.url.replace(/^\/[^/?]*/, "/sql");
   const disconnected = new AbortController();
   const { raw } = reply;
   raw.once("close", () => raw.writableFinished || disconnected.abort());

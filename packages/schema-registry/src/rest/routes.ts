@@ -1,7 +1,7 @@
 /** Confluent's REST API as a Fastify plugin. */
 import { ownValue, VERSION } from "@vitrine/core";
 import { isObject } from "@vitrine/formats/json";
-import { narrowerRoute, recordChanges, requestPath, routeName } from "@vitrine/http-server";
+import { narrowerRoute, recordChanges, requestPath } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
 import { RegistryError } from "../registry-error.ts";
@@ -48,6 +48,15 @@ const readClusterId: Route = ({ clusterId }) => ({
 });
 
 const READ_ONLY_POSTS: ReadonlySet<Route> = new Set([nothing, subjects.findSchema, settings.checkCompatibility]);
+/** What a page needs to decode records. */
+const PAGE_READS: ReadonlySet<Route> = new Set([
+  schemas.readById,
+  schemas.readTextById,
+  schemas.readByGuid,
+  subjects.listVersions,
+  subjects.readVersion,
+  subjects.readVersionText,
+]);
 
 const TAGGED: ReadonlySet<Route> = new Set([subjects.listVersions, settings.readSettings]);
 const PRECONDITIONS = new Map<Route, readonly ("if-match" | "if-none-match")[]>([
@@ -106,10 +115,6 @@ const ROUTES: readonly (readonly [method: Method, path: string, handler: Route, 
   ["GET", "/v1/metadata/version", () => ({ version: VERSION, commitId: "vitrine" }), AUTHENTICATED],
 ];
 
-export const READ_ONLY_ROUTES: ReadonlySet<string> = new Set(
-  ROUTES.flatMap(([method, path, route]) => (READ_ONLY_POSTS.has(route) ? routeName(method, path) : [])),
-);
-
 export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app, options, done) => {
   for (const [method, url, route, rule] of ROUTES)
     app.route<RegistryRequest>({
@@ -119,6 +124,8 @@ export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app
       config: {
         permission: { checkedBy: rule.description },
         allowedWhenReadOnly: READ_ONLY_POSTS.has(route),
+        ...(READ_ONLY_POSTS.has(route) && { audit: "none" }),
+        openTo: PAGE_READS.has(route) ? ["page-token"] : [],
         skipsBodyGuard: method !== "DELETE",
         narrower: route === subjects.removeSubject ? [ONE_VERSION] : [],
         preconditions: PRECONDITIONS.get(route) ?? [],

@@ -6,7 +6,6 @@ import {
   createServiceServer,
   isBodyTooLarge,
   jsonExpansion,
-  PAGE_TOKEN_ROUTES,
   requestPath,
   type ServiceAccess,
 } from "@vitrine/http-server";
@@ -14,7 +13,7 @@ import { KafkaError } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { RegistryError, registryErrors } from "../registry-error.ts";
 import { parsePath } from "./path.ts";
-import { READ_ONLY_ROUTES, registryRoutes, type RegistryRoutesOptions, sendError } from "./routes.ts";
+import { registryRoutes, type RegistryRoutesOptions, sendError } from "./routes.ts";
 
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** Confluent's codes for failed authentication and rate limits. */
@@ -37,7 +36,6 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     access,
     security,
     rejectWrite: isReadOnly ? rejectWrite : undefined,
-    pageTokenRoutes: PAGE_TOKEN_ROUTES.registry,
     errorCodes: GUARD_ERROR_CODES,
     bodyBytesMax: BODY_BYTES_MAX,
     expansionOf: (body) => jsonExpansion(body, { hasNestedJson: true }),
@@ -50,7 +48,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
       return context === "." ? "" : `/contexts/${encodeURIComponent(context)}`;
     },
   });
-  if (options.auditLog !== undefined) auditRoutes(app, options.auditLog, READ_ONLY_ROUTES);
+  if (options.auditLog !== undefined) auditRoutes(app, options.auditLog);
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
     if (isBodyTooLarge(error))

@@ -11,7 +11,6 @@ import {
   guardRequests,
   type HttpSecurity,
   lingerBeforeClose,
-  PAGE_TOKEN_ROUTES,
   releaseChargesAtEnd,
 } from "@vitrine/http-server";
 import { acceptHttp2, HTTP2_ALPN } from "@vitrine/http-server/http2";
@@ -83,9 +82,8 @@ export async function createSqlServer({
   app.server.removeAllListeners("clientError");
   acceptHttp2(app);
   await app.register(websocket, { options: { perMessageDeflate: false, maxPayload: WEBSOCKET_PAYLOAD_BYTES_MAX } });
-  guardRequests(app, { access, security, offersWebSocket, reject, pageTokenRoutes: PAGE_TOKEN_ROUTES.sql });
-  // Queries and inserts are not administrative, and the catalog records the statements that change it.
-  auditRoutes(app, (actor) => actingFor(options.engine, actor), PAGE_TOKEN_ROUTES.sql);
+  guardRequests(app, { access, security, offersWebSocket, reject });
+  auditRoutes(app, (actor) => actingFor(options.engine, actor));
   leaveBodiesToRoutes(app);
   releaseChargesAtEnd(app);
   lingerBeforeClose(app);

@@ -1,4 +1,5 @@
 /** GET, POST and DELETE /acls. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { hash } from "node:crypto";
 import { AclList, aclOfRow, aclRow, AclsReply, CreateAclsBody, rejectRequest } from "@vitrine/api";
 import {
@@ -12,15 +13,11 @@ import {
 import { ADMINISTRATOR_ONLY, type RoutePermission } from "@vitrine/http-server";
 import { aclMistake } from "@vitrine/security";
 import Type, { type Static } from "typebox";
-import { readJson } from "../../body/read-json.ts";
 import { querySchema } from "../../http/query.ts";
-import type { HttpContext } from "../../options.ts";
-import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, page } from "../../routes/page.ts";
-import { bodies, replies } from "../../routes/schemas.ts";
+import { replies } from "../../routes/schemas.ts";
 import { deleteAcls, listAcls, rejectSubjectsWhereAttached } from "./all-acls.ts";
 import { awaitVisible } from "./propagation.ts";
-import type { RouteList } from "../../routes/route-list.ts";
 
 export const DESCRIBE_CLUSTER: RoutePermission = [{ operation: "DESCRIBE", on: "CLUSTER" }];
 
@@ -44,29 +41,33 @@ const FILTER = {
 };
 const FilterQuery = querySchema(FILTER);
 
-export function aclRoutes(routes: RouteList, context: HttpContext): void {
-  addRoute(routes, "GET", "/acls", {
-    permission: DESCRIBE_CLUSTER,
-    tags: ["security"],
-    operationId: "listAcls",
-    summary: "List ACLs",
-    querystring: querySchema({ ...ListQuery.properties, ...FILTER }),
-    response: replies({ 200: AclList }, [409, 422, 503]),
+export const aclRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  app.get("/acls", {
+    schema: {
+      tags: ["security"],
+      operationId: "listAcls",
+      summary: "List ACLs",
+      querystring: querySchema({ ...ListQuery.properties, ...FILTER }),
+      response: replies({ 200: AclList }, [409, 422, 503]),
+    },
+    config: { permission: DESCRIBE_CLUSTER, describesCluster: true },
     async handler(request, reply) {
       const acls = await listAcls(request.admin, filterOf(request.query));
       return page(request, reply, acls.map(aclRow), (row) => cursorKey(aclKey(aclOfRow(row))));
     },
   });
-  addRoute(routes, "POST", "/acls", {
-    permission: ADMINISTRATOR_ONLY,
-    tags: ["security"],
-    operationId: "createAcls",
-    summary: "Create ACLs; those that already exist are left as they are",
-    body: bodies({ "application/json": CreateAclsBody }),
-    response: replies({ 201: AclsReply }, [400, 409, 415, 422, 503]),
-    async handler({ raw, admin }, reply) {
-      const limits = { idleMs: context.limits.bufferedBodyIdleMs, bytesMax: BODY_BYTES_MAX };
-      const acls = (await readJson(raw, CreateAclsBody, limits)).acls.map(aclOfRow);
+  app.post("/acls", {
+    schema: {
+      tags: ["security"],
+      operationId: "createAcls",
+      summary: "Create ACLs; those that already exist are left as they are",
+      body: CreateAclsBody,
+      response: replies({ 201: AclsReply }, [400, 409, 415, 422, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, audit: "detailed" },
+    bodyLimit: BODY_BYTES_MAX,
+    async handler({ body, admin }, reply) {
+      const acls = body.acls.map(aclOfRow);
       for (const [index, acl] of acls.entries()) {
         const detail = aclMistake(acl);
         const errors = [{ pointer: `/acls/${index}`, detail: detail ?? "" }];
@@ -78,13 +79,15 @@ export function aclRoutes(routes: RouteList, context: HttpContext): void {
       return reply.code(201).send({ acls: acls.map(aclRow) });
     },
   });
-  addRoute(routes, "DELETE", "/acls", {
-    permission: ADMINISTRATOR_ONLY,
-    tags: ["security"],
-    operationId: "deleteAcls",
-    summary: "Delete the ACLs that match all given parameters, and return them",
-    querystring: FilterQuery,
-    response: replies({ 200: AclsReply }, [409, 422, 503]),
+  app.delete("/acls", {
+    schema: {
+      tags: ["security"],
+      operationId: "deleteAcls",
+      summary: "Delete the ACLs that match all given parameters, and return them",
+      querystring: FilterQuery,
+      response: replies({ 200: AclsReply }, [409, 422, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, audit: "detailed" },
     async handler({ query, admin }) {
       if (query.principal === undefined && query.resource_name === undefined)
         rejectRequest({
@@ -98,7 +101,7 @@ export function aclRoutes(routes: RouteList, context: HttpContext): void {
       return { acls: deleted.map(aclRow) };
     },
   });
-}
+};
 
 /** `billing` is short for `User:billing`. */
 export function withPrincipalType(principal: string): string {

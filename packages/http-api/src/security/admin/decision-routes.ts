@@ -1,4 +1,5 @@
 /** GET /acls/check and /denials: why a request is allowed or denied. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import {
   AccessCheckReply,
   aclRow,
@@ -24,10 +25,7 @@ import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
 import Type from "typebox";
 import { rejectIfAttached } from "../../access/attached.ts";
-import { readJson } from "../../body/read-json.ts";
 import { querySchema, rejectParameter } from "../../http/query.ts";
-import type { HttpContext } from "../../options.ts";
-import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, pageOf } from "../../routes/page.ts";
 import { replies } from "../../routes/schemas.ts";
 import type { LocalAuthorizer } from "../api-security.ts";
@@ -38,7 +36,6 @@ import {
   ResourceTypeParameter,
   withPrincipalType,
 } from "./acl-routes.ts";
-import type { RouteList } from "../../routes/route-list.ts";
 
 const DENIALS_TIMEOUT_MS = 2_000;
 
@@ -68,20 +65,24 @@ interface AccessCheck {
   readonly resourceName: string;
 }
 
-export function decisionRoutes(routes: RouteList, context: HttpContext, local: LocalAuthorizer | undefined): void {
+export const decisionRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  const local = context.security?.local;
   const authorizerOf = (engine: Engine): LocalAuthorizer => {
     rejectIfAttached(engine, "Kafka does not report its authorization decisions");
     if (local?.isEnabled !== true)
       rejectAs("SECURITY_DISABLED", "no authorizer is configured: all operations are allowed");
     return local;
   };
-  addRoute(routes, "GET", "/acls/check", {
-    permission: DESCRIBE_CLUSTER,
-    tags: ["security"],
-    operationId: "checkAccess",
-    summary: "Check whether a principal may perform an operation, and return the deciding ACL",
-    querystring: CheckQuery,
-    response: replies({ 200: AccessCheckReply }, [409, 422, 501]),
+  app.get("/acls/check", {
+    schema: {
+      tags: ["security"],
+      operationId: "checkAccess",
+      summary: "Check whether a principal may perform an operation, and return the deciding ACL",
+      querystring: CheckQuery,
+      response: replies({ 200: AccessCheckReply }, [409, 422, 501]),
+    },
+    config: { permission: DESCRIBE_CLUSTER, describesCluster: true },
     handler({ engine, query }, reply) {
       const { authorizer } = authorizerOf(engine);
       const resourceType = query.resource_type as AclResourceType;
@@ -106,16 +107,18 @@ export function decisionRoutes(routes: RouteList, context: HttpContext, local: L
       return reply.header("cache-control", "no-store").send(body);
     },
   });
-  addRoute(routes, "GET", "/denials", {
-    permission: DESCRIBE_CLUSTER,
-    tags: ["security"],
-    operationId: "listDenials",
-    summary: "List recent denials, newest first, each with the ACL that would allow it",
-    description:
-      "Each process keeps its last 500 distinct denials in memory. Only the gateway's list includes its own. " +
-      "The reason super-user means that only a super user may change the named user's password.",
-    querystring: querySchema(ListQuery.properties),
-    response: replies({ 200: DenialList }, [409, 422, 501]),
+  app.get("/denials", {
+    schema: {
+      tags: ["security"],
+      operationId: "listDenials",
+      summary: "List recent denials, newest first, each with the ACL that would allow it",
+      description:
+        "Each process keeps its last 500 distinct denials in memory. Only the gateway's list includes its own. " +
+        "The reason super-user means that only a super user may change the named user's password.",
+      querystring: querySchema(ListQuery.properties),
+      response: replies({ 200: DenialList }, [409, 422, 501]),
+    },
+    config: { permission: DESCRIBE_CLUSTER, describesCluster: true },
     async handler({ engine, query }, reply) {
       const own = authorizerOf(engine).denials.list();
       const running = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
@@ -133,14 +136,15 @@ export function decisionRoutes(routes: RouteList, context: HttpContext, local: L
       return reply.header("cache-control", "no-store").send(body);
     },
   });
-  addRoute(routes, "POST", "/denials", {
-    permission: [{ operation: "CLUSTER_ACTION", on: "CLUSTER" }],
-    hide: true,
-    body: ReportedDenial,
-    async handler({ engine, principal: caller, raw }, reply) {
+  app.post("/denials", {
+    schema: {
+      hide: true,
+      body: ReportedDenial,
+    },
+    config: { permission: [{ operation: "CLUSTER_ACTION", on: "CLUSTER" }], audit: "none" },
+    async handler({ engine, principal: caller, body }, reply) {
       const access = authorizerOf(engine);
       if (!isNode(caller)) rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
-      const body = await readJson(raw, ReportedDenial, { idleMs: context.limits.bufferedBodyIdleMs });
       const { principal, operation, resource_type: resourceType, resource_name: resourceName } = body;
       const decision = access.authorizer.decide(principal, operation, resourceType, resourceName);
       if (!decision.isAllowed)
@@ -148,7 +152,7 @@ export function decisionRoutes(routes: RouteList, context: HttpContext, local: L
       return reply.code(204).send();
     },
   });
-}
+};
 
 /** null if the node did not respond. */
 async function denialsOf(engine: Engine, node: NodeId): Promise<readonly Denial[] | null> {

@@ -1,28 +1,19 @@
 /** Lists and transfers the queues and queries that run with a user's permissions (US7, US8). */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { expectedProblem, rejectRequest, TransferBody, UserDependents, withSideEffects } from "@vitrine/api";
 import { errorMessageOf, isBlocked, type Principal } from "@vitrine/core";
 import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyRequest } from "fastify";
-import { readJson } from "../../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../../http/if-match.ts";
-import type { HttpContext } from "../../options.ts";
 import { missingDeadLetterAccess } from "../../queues/dead-letter-error.ts";
-import { addRoute } from "../../routes/add-route.ts";
-import { bodies, replies } from "../../routes/schemas.ts";
-import type { ServiceAddresses } from "../../services/service-routes.ts";
+import { replies } from "../../routes/schemas.ts";
 import { ownedQueries } from "./owned-queries.ts";
 import { UserParams } from "./user-routes.ts";
-import type { RouteList } from "../../routes/route-list.ts";
 
-export function dependentRoutes(routes: RouteList, context: HttpContext, addresses: () => ServiceAddresses): void {
+export const dependentRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  const addresses = app.context.serviceAddresses;
   const store = context.security?.users;
-  const common = {
-    permission: ADMINISTRATOR_ONLY,
-    tags: ["security"],
-    params: UserParams,
-    // An administrator need not be allowed to describe the queues and topics.
-    options: { config: { runsAsNode: true as const } },
-  };
   /** An unavailable SQL service must not prevent the rest. */
   const dependentsOf = async (request: FastifyRequest, user: string): Promise<UserDependents> => {
     const queues = store?.queuesOf(user) ?? [];
@@ -33,28 +24,45 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
       return { queues, queries: [], warnings: [`SQL queries were not checked: ${reason}`] };
     }
   };
-  addRoute(routes, "GET", "/users/:name/dependents", {
-    ...common,
-    operationId: "listUserDependents",
-    summary: "List the queues and SQL queries that stop if a user is disabled or deleted",
-    response: replies({ 200: UserDependents }, [503]),
+  app.get("/users/:name/dependents", {
+    schema: {
+      tags: ["security"],
+      params: UserParams,
+      operationId: "listUserDependents",
+      summary: "List the queues and SQL queries that stop if a user is disabled or deleted",
+      response: replies({ 200: UserDependents }, [503]),
+    },
+    config: {
+      permission: ADMINISTRATOR_ONLY,
+      // An administrator need not be allowed to describe the queues and topics.
+      runsAsNode: true,
+      describesCluster: true,
+    },
     async handler(request, reply) {
       const dependents = await dependentsOf(request, request.params.name);
       return reply.headers({ "cache-control": "no-store", etag: dependentsTag(dependents) }).send(dependents);
     },
   });
-  addRoute(routes, "POST", "/users/:name/transfer", {
-    ...common,
-    operationId: "transferUserDependents",
-    summary: "Transfer a user's queues and SQL queries to another user, also after its deletion",
-    description: "Nothing is transferred if the new owner lacks a permission. Returns what was transferred.",
-    headers: IfMatchHeaders,
-    body: bodies({ "application/json": TransferBody }),
-    response: replies({ 200: UserDependents }, [400, 412, 415, 422, 501, 503]),
+  app.post("/users/:name/transfer", {
+    schema: {
+      tags: ["security"],
+      params: UserParams,
+      operationId: "transferUserDependents",
+      summary: "Transfer a user's queues and SQL queries to another user, also after its deletion",
+      description: "Nothing is transferred if the new owner lacks a permission. Returns what was transferred.",
+      headers: IfMatchHeaders,
+      body: TransferBody,
+      response: replies({ 200: UserDependents }, [400, 412, 415, 422, 501, 503]),
+    },
+    config: {
+      permission: ADMINISTRATOR_ONLY,
+      // An administrator need not be allowed to describe the queues and topics.
+      runsAsNode: true,
+    },
     async handler(request) {
       const { name: user } = request.params;
       const actor = actorOf(request);
-      const { to } = await readJson(request.raw, TransferBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const { to } = request.body;
       if (to === user) rejectOwner(`${to} is the current owner; name another user`);
       if (isBlocked(store?.stateOf(to))) rejectOwner(`${to} is disabled or deleted; name another user`);
       // Only the caller's own groups are known.
@@ -72,7 +80,7 @@ export function dependentRoutes(routes: RouteList, context: HttpContext, address
       return { ...found, queries };
     },
   });
-}
+};
 
 function dependentsTag({ queues, queries }: UserDependents): string {
   return tagOf([queues.toSorted(), queries.toSorted()]);

@@ -1,4 +1,5 @@
 /** /users. A user is a name that has SCRAM credentials, ACLs or API tokens, or is disabled. See SPEC.md. */
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { PutUserBody, rejectRequest, UserList, UserRow } from "@vitrine/api";
 import { saltPassword, SCRAM_MECHANISMS } from "@vitrine/security/authentication";
 import { type Acl, aclKey, ANONYMOUS, isBlocked, type Principal, userNames } from "@vitrine/core";
@@ -7,19 +8,14 @@ import { type Admin, KafkaError } from "@vitrine/kafka-client";
 import { aclsOfRole, hasRole, type Role, roleOf, ROLES } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { readJson } from "../../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../../http/if-match.ts";
 import { querySchema } from "../../http/query.ts";
-import type { HttpContext } from "../../options.ts";
-import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, page } from "../../routes/page.ts";
-import { bodies, replies } from "../../routes/schemas.ts";
+import { replies } from "../../routes/schemas.ts";
 import type { UserStore } from "../accounts.ts";
-import type { ApiSecurity } from "../api-security.ts";
 import { cursorKey, DESCRIBE_CLUSTER } from "./acl-routes.ts";
 import { deleteAcls, listAcls } from "./all-acls.ts";
 import { awaitVisible } from "./propagation.ts";
-import type { RouteList } from "../../routes/route-list.ts";
 
 interface User {
   readonly name: string;
@@ -32,7 +28,9 @@ const USER_TYPE = "User:";
 const NAME_CHARACTERS_MAX = 255;
 export const UserParams = Type.Object({ name: Type.String({ description: "user name, without User:" }) });
 
-export function userRoutes(routes: RouteList, context: HttpContext, security: ApiSecurity | undefined): void {
+export const userRoutes: FastifyPluginAsyncTypebox = async (app) => {
+  const { context } = app;
+  const { security } = context;
   const { local, users: store, authenticator } = security ?? {};
   const isSuperUser = (name: string) =>
     local?.isEnabled === true && local.authorizer.isSuperUser({ type: "User", name });
@@ -64,50 +62,54 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
   const userTag = (user: User) => tagOf([rowOf(user), user.acls.map(aclKey).toSorted()]);
   const checkUnchanged = (request: FastifyRequest, name: string, user: User | undefined) =>
     checkIfMatch(request, user === undefined ? null : userTag(user), `the credentials and ACLs of user ${name}`);
-  addRoute(routes, "GET", "/users", {
-    permission: DESCRIBE_CLUSTER,
-    tags: ["security"],
-    operationId: "listUsers",
-    summary: "List the users that have a password, ACLs or API tokens, or are disabled",
-    querystring: querySchema(ListQuery.properties),
-    response: replies({ 200: UserList }, [422, 503]),
+  app.get("/users", {
+    schema: {
+      tags: ["security"],
+      operationId: "listUsers",
+      summary: "List the users that have a password, ACLs or API tokens, or are disabled",
+      querystring: querySchema(ListQuery.properties),
+      response: replies({ 200: UserList }, [422, 503]),
+    },
+    config: { permission: DESCRIBE_CLUSTER, describesCluster: true },
     async handler(request, reply) {
       const users = await readUsers(request.admin, store);
       return page(request, reply, Array.from(users.values(), rowOf), ({ name }) => cursorKey(name));
     },
   });
-  addRoute(routes, "GET", "/users/:name", {
-    permission: DESCRIBE_CLUSTER,
-    tags: ["security"],
-    operationId: "describeUser",
-    summary: "Describe a user",
-    params: UserParams,
-    response: replies({ 200: UserRow }, [404, 503]),
+  app.get("/users/:name", {
+    schema: {
+      tags: ["security"],
+      operationId: "describeUser",
+      summary: "Describe a user",
+      params: UserParams,
+      response: replies({ 200: UserRow }, [404, 503]),
+    },
+    config: { permission: DESCRIBE_CLUSTER, describesCluster: true },
     async handler({ admin, params: { name } }, reply) {
       const user = (await readUser(admin, name)) ?? rejectUnknown(name);
       return reply.headers({ "cache-control": "no-store", etag: userTag(user) }).send(rowOf(user));
     },
   });
-  addRoute(routes, "PUT", "/users/:name", {
-    permission: ADMINISTRATOR_ONLY,
-    tags: ["security"],
-    operationId: "putUser",
-    summary: "Create, disable or enable a user, or change its password or role",
-    description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
-    params: UserParams,
-    headers: Type.Object({
-      ...IfMatchHeaders.properties,
-      "if-none-match": Type.Optional(Type.String({ description: "*: only create the user" })),
-    }),
-    body: bodies({ "application/json": PutUserBody }),
-    response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 501, 503]),
+  app.put("/users/:name", {
+    schema: {
+      tags: ["security"],
+      operationId: "putUser",
+      summary: "Create, disable or enable a user, or change its password or role",
+      description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
+      params: UserParams,
+      headers: Type.Object({
+        ...IfMatchHeaders.properties,
+        "if-none-match": Type.Optional(Type.String({ description: "*: only create the user" })),
+      }),
+      body: PutUserBody,
+      response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 501, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, audit: "detailed" },
     async handler(request, reply) {
-      const { admin, raw, headers, principal } = request;
+      const { admin, headers, principal } = request;
       const { name } = request.params;
       const actor = actorOf(request);
-      const { password, role, disabled } = await readJson(raw, PutUserBody, {
-        idleMs: context.limits.bufferedBodyIdleMs,
-      });
+      const { password, role, disabled } = request.body;
       checkName(name, password !== undefined);
       const before = await readUser(admin, name);
       checkUnchanged(request, name, before);
@@ -141,15 +143,17 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
       return reply.code(before === undefined ? 201 : 200).send(rowOf({ name, mechanisms, acls }));
     },
   });
-  addRoute(routes, "DELETE", "/users/:name", {
-    permission: ADMINISTRATOR_ONLY,
-    tags: ["security"],
-    operationId: "deleteUser",
-    summary: "Delete a user with its ACLs and API tokens, and end its sessions and connections",
-    description: "Its queues and queries stop until they are transferred; `GET /users/{name}/dependents` lists them.",
-    params: UserParams,
-    headers: IfMatchHeaders,
-    response: replies({ 204: Type.Null() }, [404, 409, 412, 503]),
+  app.delete("/users/:name", {
+    schema: {
+      tags: ["security"],
+      operationId: "deleteUser",
+      summary: "Delete a user with its ACLs and API tokens, and end its sessions and connections",
+      description: "Its queues and queries stop until they are transferred; `GET /users/{name}/dependents` lists them.",
+      params: UserParams,
+      headers: IfMatchHeaders,
+      response: replies({ 204: Type.Null() }, [404, 409, 412, 503]),
+    },
+    config: { permission: ADMINISTRATOR_ONLY, audit: "detailed" },
     async handler(request, reply) {
       const { admin, principal } = request;
       const { name } = request.params;
@@ -171,7 +175,7 @@ export function userRoutes(routes: RouteList, context: HttpContext, security: Ap
       return reply.code(204).send();
     },
   });
-}
+};
 
 /** US6: the name may still authenticate, so the DENYs that limit what all users may do must stay. True if they do. */
 async function deleteWithKafkaRequests(admin: Admin, { name, mechanisms, acls }: User): Promise<boolean> {

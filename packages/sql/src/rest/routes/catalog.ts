@@ -5,9 +5,10 @@ import { formatName, formatString } from "../../language/names.ts";
 import { formatType } from "../../language/types.ts";
 import type { RestContext } from "../context.ts";
 import { badRequest, sendJson } from "../errors.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestContext): void {
-  app.get("/sql/catalog", async ({ identity }, reply) => {
+  app.get("/sql/catalog", FOR_PAGES, async ({ identity }, reply) => {
     const { sources, types, functions, queries } = await service.overview(identity);
     return sendJson(reply, {
       sources: sources.map(({ name, kind, topic, window, columns }) => ({
@@ -53,7 +54,7 @@ export function catalogRoutes(app: FastifyInstance, { service, sessions }: RestC
     },
   });
 
-  app.get<{ Params: { topic: string } }>("/sql/topics/:topic/columns", async (request, reply) => {
+  app.get<{ Params: { topic: string } }>("/sql/topics/:topic/columns", FOR_PAGES, async (request, reply) => {
     const layout = await service.inferTopic(request.params.topic, sessions.open(request, reply.raw));
     return sendJson(reply, { columns: layout.columns.map(columnInfo), create_statement: createStatement(layout) });
   });

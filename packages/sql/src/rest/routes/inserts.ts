@@ -18,6 +18,7 @@ import {
   tooLarge,
 } from "../request-body.ts";
 import { ResponseStream } from "../response-stream.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 const IDLE_MS = 3_600_000;
 /** At either limit, the request is not read until Kafka and the client have caught up. */
@@ -28,7 +29,7 @@ const UNSENT_ACKS_MAX = 200_000;
 type Insert = (json: string) => Promise<void>;
 
 export function insertRoutes(app: FastifyInstance, { service, sessions, onError }: RestContext): void {
-  app.post("/inserts-stream", async (request, reply) => {
+  app.post("/inserts-stream", FOR_PAGES, async (request, reply) => {
     const type = negotiate(request, [DELIMITED, "application/json", KSQL_JSON]);
     const session = sessions.open(request, reply.raw);
     const batches = readLines(request, session.signal);

@@ -17,6 +17,7 @@ import { parseFields, readText, requiredText } from "../request-body.ts";
 import { ResponseStream } from "../response-stream.ts";
 import { type ResultSink, sendResult } from "../result-encoding.ts";
 import { startKsqlQuery } from "../start-query.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 const JSON_TYPE = "application/json";
 const NORMAL_CLOSURE = 1000;
@@ -39,18 +40,18 @@ export function queryRoutes(app: FastifyInstance, context: RestContext): void {
     await sendResult(result, encoding, sink, { signal, onError });
   };
 
-  app.post("/query", (request, reply) => {
+  app.post("/query", FOR_PAGES, (request, reply) => {
     // Clients that accept any type expect the format of /query-stream.
     const type = request.headers.accept ? negotiate(request, [DELIMITED, KSQL_JSON, JSON_TYPE]) : KSQL_JSON;
     return stream(request, reply, type, type !== DELIMITED);
   });
 
-  app.post("/query-stream", (request, reply) => {
+  app.post("/query-stream", FOR_PAGES, (request, reply) => {
     const type = negotiate(request, [DELIMITED, JSON_TYPE, KSQL_JSON]);
     return stream(request, reply, type, type === KSQL_JSON);
   });
 
-  app.post("/close-query", async (request, reply) => {
+  app.post("/close-query", FOR_PAGES, async (request, reply) => {
     const { caller, signal } = sessions.open(request, reply.raw);
     service.closeQuery(requiredText(parseFields(await readText(request.raw, signal)), "queryId"), caller);
     return reply.send();
@@ -59,6 +60,7 @@ export function queryRoutes(app: FastifyInstance, context: RestContext): void {
   app.route({
     method: "GET",
     url: "/ws/query",
+    ...FOR_PAGES,
     handler() {
       throw badRequest('/ws/query needs a WebSocket on the SQL port, with the parameter request={"ksql":"..."}');
     },

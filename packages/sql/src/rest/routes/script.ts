@@ -14,6 +14,7 @@ import { sendResult } from "../result-encoding.ts";
 import { ScriptRun } from "../run-script.ts";
 import { csvEncoding, ndjsonEncoding, SSE_STREAM, sseEncoding, sseEvent } from "../sql-encodings.ts";
 import { startQuery } from "../start-query.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 const FORMATS = {
   ndjson: { stream: { type: "application/x-ndjson" }, encode: ndjsonEncoding },
@@ -41,11 +42,11 @@ export function scriptRoutes(app: FastifyInstance, context: RestContext): void {
     checkOrder(statements, format);
     await runScript(reply, context, { session, statements, format, from });
   };
-  app.post("/sql", run);
+  app.post("/sql", FOR_PAGES, run);
   // As on the gateway, so that `vitrine sql` also works with this server's own address.
-  app.post("/v1/sql", run);
+  app.post("/v1/sql", FOR_PAGES, run);
 
-  app.post("/sql/check", async (request, reply) => {
+  app.post("/sql/check", FOR_PAGES, async (request, reply) => {
     const session = context.sessions.open(request, reply.raw);
     const script = await readScript(request, session, context);
     const errors = await context.service.check(script, session);

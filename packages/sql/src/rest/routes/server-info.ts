@@ -5,12 +5,13 @@ import type { FastifyInstance } from "fastify";
 import { SqlError } from "../../language/errors.ts";
 import type { RestContext } from "../context.ts";
 import { sendKsqlJson } from "../media-types.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 /** The ksqlDB release whose API is served. Clients choose features by it. */
 const API_VERSION = "0.29.0";
 
 export function serverInfoRoutes(app: FastifyInstance, { service, engine }: RestContext): void {
-  app.get("/info", (_request, reply) => {
+  app.get("/info", FOR_PAGES, (_request, reply) => {
     const { state } = service.health();
     const ids = { kafkaClusterId: engine.clusterId, ksqlServiceId: service.serviceId };
     const serverStatus = state === "STARTING" ? "RUNNING" : state;

@@ -11,11 +11,12 @@ import { badRequest, StatementError, toSqlError } from "../errors.ts";
 import { sendKsqlJson } from "../media-types.ts";
 import { awaitSequenceNumber, configureSession, parseFields, readText, requiredText } from "../request-body.ts";
 import { ScriptRun } from "../run-script.ts";
+import { FOR_PAGES } from "./for-pages.ts";
 
 export function statementRoutes(app: FastifyInstance, context: RestContext): void {
   const { service, sessions } = context;
 
-  app.post("/ksql", async (request, reply) => {
+  app.post("/ksql", FOR_PAGES, async (request, reply) => {
     const session = sessions.open(request, reply.raw);
     const fields = parseFields(await readText(request.raw, session.signal));
     const statements = splitStatements(requiredText(fields, "ksql"), context);

@@ -1,4 +1,5 @@
 /** A table's rows and then its changes, as server-sent events. */
+import { PAGES } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import type { TableSubscription } from "../../server/service.ts";
 import type { RestContext } from "../context.ts";
@@ -7,7 +8,7 @@ import { ResponseStream } from "../response-stream.ts";
 import { SSE_STREAM, sseEvent } from "../sql-encodings.ts";
 
 export function tableChangeRoutes(app: FastifyInstance, { service, sessions, onError }: RestContext): void {
-  const options = { config: {}, exposeHeadRoute: false };
+  const options = { config: { openTo: PAGES }, exposeHeadRoute: false };
   app.get<{ Params: { name: string } }>("/sql/tables/:name/changes", options, async (request, reply) => {
     const { headers, params, query } = request;
     const session = sessions.open(request, reply.raw);

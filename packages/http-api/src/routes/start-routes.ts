@@ -1,0 +1,20 @@
+import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
+import { healthRoutes } from "./health.ts";
+import { produceRoutes } from "./produce.ts";
+import { whenReady } from "./scopes.ts";
+import { topicRoutes } from "./topics.ts";
+
+interface Options {
+  readonly socketRoutes: (() => Promise<FastifyPluginAsyncTypebox>) | undefined;
+}
+
+/**
+ * The routes that a start itself uses, and the writes. Many processes never get another request, and loading all routes
+ * would make a start about a third slower. `all-routes.ts` has these too.
+ */
+export const startRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { socketRoutes }) => {
+  app.register(healthRoutes);
+  app.register(whenReady(topicRoutes, produceRoutes));
+  // A gateway follows each broker's views over a WebSocket.
+  if (app.context.role === "broker" && socketRoutes !== undefined) app.register(await socketRoutes());
+};
