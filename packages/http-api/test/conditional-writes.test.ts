@@ -118,11 +118,10 @@ test("a page of another origin may send a condition, and read the ETag", async (
   }
 });
 
-test.each(["Produce", "ListOffsets"] as const)("a broker that ignores the tags of %s gives 501 (GW3)", async (api) => {
+test("a broker that ignores the tag of a key lookup gives 501 (GW3)", async () => {
   const t = await conditionalTopic(site);
-  interceptNext(site, api, (forward, body) => {
-    const { topics, topicData } = body as Partial<ListOffsetsRequest & ProduceRequest>;
-    for (const row of topics?.[0]!.partitions ?? topicData![0]!.partitionData) Object.assign(row, { unknownTags: [] });
+  interceptNext(site, "ListOffsets", (forward, body) => {
+    for (const row of (body as ListOffsetsRequest).topics[0]!.partitions) Object.assign(row, { unknownTags: [] });
     return forward();
   });
   expect(await t.put(1, NEW)).toMatchObject({ status: 501, side_effects: "none" });

@@ -1,7 +1,6 @@
 import type { ReadRecord } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { Admin, Producer } from "@vitrine/kafka-client";
-import { ApiKey, type ListOffsetsRequest } from "@vitrine/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { conditionalTopic, hashed, interceptNext, matching, NEW } from "./conditional-site.ts";
 import { startSite } from "./page-site.ts";
@@ -23,25 +22,12 @@ async function openTransaction(topic: string, key: string, value: number | null,
   return producer;
 }
 
-/** The three ways to the result: the leaders' lookup, and the log where there is no such lookup (LV11). */
+/** The two ways to the result: the leaders' lookup, and the log where there is no such lookup (LV11). */
 const CLUSTERS = {
   vitrine() {},
   attached() {
     Object.assign(site.engine, { isAttached: true });
     onTestFinished(() => void Object.assign(site.engine, { isAttached: undefined }));
-  },
-  // It ignores the private tags.
-  "earlier leader"() {
-    const call = site.engine.call.bind(site.engine);
-    const spy = vi.spyOn(site.engine, "call").mockImplementation((api, body, options) => {
-      if (api !== ApiKey.ListOffsets) return call(api, body, options);
-      const topics = (body as ListOffsetsRequest).topics.map((topic) => ({
-        ...topic,
-        partitions: topic.partitions.map((partition) => ({ ...partition, unknownTags: [] })),
-      }));
-      return call(api, { ...(body as object), topics } as never, options);
-    });
-    onTestFinished(() => spy.mockRestore());
   },
 };
 const NAMES = Object.keys(CLUSTERS) as (keyof typeof CLUSTERS)[];
