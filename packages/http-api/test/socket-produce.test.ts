@@ -17,8 +17,11 @@ async function setUp(partitions = 1) {
   const sockets: WebSocket[] = [];
   const sent: string[] = [];
   class Watched extends WebSocket {
+    /** Like a half-open connection, it then receives nothing. */
+    isDeaf = false;
     constructor(url: string, protocols: string[]) {
       super(url, protocols);
+      this.addEventListener("message", (event) => this.isDeaf && event.stopImmediatePropagation());
       sockets.push(this);
     }
     override send(text: string) {
@@ -94,7 +97,8 @@ test.each(["reconnect", "silence", "close()"])(
     if (event === "reconnect") sockets[0]!.close();
     else if (event === "close()") cluster.close();
     else {
-      const laterMs = performance.now() + 30_001;
+      Object.assign(sockets[0]!, { isDeaf: true });
+      const laterMs = performance.now() + 13_001;
       const clock = vi.spyOn(performance, "now").mockReturnValue(laterMs);
       await until(() => sockets[0]!.readyState !== WebSocket.OPEN).finally(() => clock.mockRestore());
     }
