@@ -2,7 +2,7 @@
  * Produces one streamed body to a topic, tracking what has been read and what is in flight, and applying backpressure.
  */
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import type { FastifyRequest } from "fastify";
+import type { IncomingMessage } from "node:http";
 import { expectedProblem, httpProblem, problemOf } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { withReleases } from "@vitrine/formats/files";
@@ -24,7 +24,7 @@ import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
 import { StreamPlacement } from "../placement/stream-placement.ts";
-import type { PlacementPlan } from "../placement/placement-plan.ts";
+import type { PlacementCaller, PlacementPlan } from "../placement/placement-plan.ts";
 import { isOutage } from "./incomplete-write.ts";
 import { Submission, ReceiptQueue } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
@@ -49,7 +49,12 @@ interface Run {
 /** A record of the body, or why it is invalid. */
 type Item = { readonly record: NewRecord; readonly partition: number | null } | { readonly problem: Problem };
 
-const isFile = ({ raw }: FastifyRequest) => raw.headers["content-length"] !== undefined;
+/** A body that is arriving, and its sender. */
+interface Upload extends PlacementCaller {
+  readonly raw: IncomingMessage;
+}
+
+const isFile = ({ raw }: Upload) => raw.headers["content-length"] !== undefined;
 
 function problemOfRecord(error: unknown): Problem {
   const problem = expectedProblem(error);
@@ -91,7 +96,7 @@ export class StreamRun<Piece> {
   }
 
   /** Resolves when the body has ended and every record has its receipt. */
-  async read(request: FastifyRequest): Promise<void> {
+  async read(request: Upload): Promise<void> {
     const { limits } = this.#context;
     const { splitter } = this.#write.source;
     const { isBuffered } = this.#write;
@@ -138,7 +143,7 @@ export class StreamRun<Piece> {
   async #splitAndProduce(
     recordsMax: number,
     split: () => readonly Piece[] | Promise<readonly Piece[]>,
-    request: FastifyRequest,
+    request: Upload,
   ): Promise<void> {
     let chargedBytes = recordsMax === 0 ? 0 : await this.#reserve(recordsMax);
     try {
@@ -161,7 +166,7 @@ export class StreamRun<Piece> {
   }
 
   /** HA28. The pauses are random, so that concurrent uploads share their token's rate. */
-  async #produceAtRate(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {
+  async #produceAtRate(pieces: readonly Piece[], request: Upload): Promise<void> {
     const { admitRecord } = request.identity;
     if (admitRecord === undefined) return this.#produce(pieces, request);
     for (let from = 0, to = 0; ; from = to) {
@@ -176,7 +181,7 @@ export class StreamRun<Piece> {
     }
   }
 
-  async #produce(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {
+  async #produce(pieces: readonly Piece[], request: Upload): Promise<void> {
     let topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
     const items = this.#parse(pieces, topic, request);
     const count = topic.partitions.length;
@@ -191,7 +196,7 @@ export class StreamRun<Piece> {
     this.#submit(items, topic, await this.#placement.plan(request, topic, records, options));
   }
 
-  #parse(pieces: readonly Piece[], topic: TopicInfo, { identity }: FastifyRequest): Item[] {
+  #parse(pieces: readonly Piece[], topic: TopicInfo, { identity }: Upload): Item[] {
     const { options, source } = this.#write;
     const check = recordCheck(topic);
     const checkPage = pageWriteCheck(identity, topic.name);

@@ -1,6 +1,6 @@
 /** Turns a user's credentials into an identity, and opens and ends browser sessions. The rules are in SPEC.md. */
 import { hash } from "node:crypto";
-import type { IncomingHttpHeaders } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { SignInMethod } from "@vitrine/api";
 import {
   admitsGroups,
@@ -22,7 +22,6 @@ import {
 } from "@vitrine/core";
 import type { Authentication, Credentials, Identity, Unauthenticated, RecordLimit } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
-import type { FastifyRequest } from "fastify";
 import { visitorIdOf } from "../access/key-limit.ts";
 import { type Accounts, type Login, loginOf, type UserIdentity } from "./accounts.ts";
 import { Cookie, type CookieSite, mayUseSessionCookie } from "./cookies.ts";
@@ -48,7 +47,7 @@ export interface AuthenticatorOptions extends CookieSite {
   readonly startupTicket?: { readonly ticket: string; readonly user: string } | undefined;
 }
 
-export type AuthenticatedRequest = Pick<FastifyRequest, "method" | "headers" | "socket">;
+export type AuthenticatedRequest = Pick<IncomingMessage, "headers" | "socket"> & { readonly method: string };
 
 interface Limits {
   readonly scope?: readonly Grant[] | null;
