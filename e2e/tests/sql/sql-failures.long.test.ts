@@ -68,7 +68,7 @@ async function check(targetName: Target["name"]): Promise<void> {
 
     log("kill server b and the leader of the command topic");
     const leader = await servers.until("the command topic's leader", async () => {
-      await engine.loadTopics?.([COMMAND_TOPIC]);
+      await engine.loadTopics([COMMAND_TOPIC]);
       return target.brokerIds.find((id) => id === engine.topic(COMMAND_TOPIC)?.partitions[0]?.leader);
     });
     await Promise.all([servers.kill("b"), target.killBroker(leader)]);

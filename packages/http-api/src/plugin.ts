@@ -123,7 +123,7 @@ export async function httpApi(
     callerMetrics: [],
     deadNodes: { read: () => new Set() },
     unavailableNodes: { read: () => new Set() },
-    isClusterReady: () => internal.isAttached !== true && internal.clusterId !== "" && !isCatchingUp(internal),
+    isClusterReady: () => internal.connections === null && internal.clusterId !== "" && !isCatchingUp(internal),
   };
   const services = new PrincipalServices(cluster, context, schemas);
   const visibilities: VisibilityCache = new WeakMap();
@@ -201,7 +201,7 @@ export async function httpApi(
       security: options.security,
       hasStartupToken: (headers) => context.guard.mayControl(headers),
       reject: sendProblem,
-      rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,
+      rejectWrite: cluster.internal.isReadOnly ? rejectWrite : undefined,
       offersWebSocket,
     });
     instance.addHook("onRequest", (request, reply, done) => {

@@ -18,6 +18,7 @@ import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { expect, test } from "vitest";
 import { type Harness, serve } from "./harness.ts";
 import { ViewEngine } from "@vitrine/monitoring/testing";
+import { ATTACHED } from "../../kafka-client/test/fake-engine.ts";
 
 const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
 const hint = expect.stringMatching(/--command-config.*kafka-acls\.sh --add/);
@@ -35,7 +36,7 @@ async function attached(responses: readonly (readonly [apiKey: number, body: obj
       ? call(apiKey, body, options)
       : Promise.resolve({ ok: true, body: response as never, servedBy: 1 });
   };
-  return { ...harness, engine: Object.assign(engine, { isAttached: true as const }) };
+  return { ...harness, engine: Object.assign(engine, ATTACHED) };
 }
 
 const metadataOf = (error: number) =>
@@ -80,7 +81,7 @@ test("losing and regaining access to a topic causes no deletion or creation even
   const topics = engine.topics.bind(engine);
   let isHidden = false;
   Object.assign(engine, {
-    wasHidden: (topicId: string) => topicId === green,
+    cache: { wasHidden: (topicId: string) => topicId === green },
     topics: () => [...topics()].filter(({ name }) => !isHidden || name !== "green"),
   });
   const live = new LiveCluster({ engine, version: "t", run: "r" });

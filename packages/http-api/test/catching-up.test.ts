@@ -11,7 +11,7 @@ class StartingEngine extends MemoryEngine {
   checkCount = 0;
   #hasCaughtUp = false;
 
-  hasCaughtUp(): boolean {
+  override hasCaughtUp(): boolean {
     this.checkCount += 1;
     return this.#hasCaughtUp;
   }

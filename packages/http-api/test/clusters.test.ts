@@ -116,7 +116,7 @@ test("a cluster that has never responded reports its outage instead of appearing
   const sinceMs = Date.UTC(2026, 0, 2);
   const prod = new (class extends MemoryEngine {
     override readonly clusterId: string = "";
-    outage(): Outage {
+    override outage(): Outage {
       return { sinceMs, reason: "no broker answers at kafka:9092" };
     }
   })();

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { conditionalTopic, hashed, interceptNext, matching, NEW } from "./conditional-site.ts";
 import { startSite } from "./page-site.ts";
 import { range } from "./write-fixtures.ts";
+import { ATTACHED } from "../../kafka-client/test/fake-engine.ts";
 
 const site = await startSite();
 const HOME = hashed("k");
@@ -26,8 +27,9 @@ async function openTransaction(topic: string, key: string, value: number | null,
 const CLUSTERS = {
   vitrine() {},
   attached() {
-    Object.assign(site.engine, { isAttached: true });
-    onTestFinished(() => void Object.assign(site.engine, { isAttached: undefined }));
+    const own = Object.fromEntries(Object.keys(ATTACHED).map((name) => [name, Reflect.get(site.engine, name)]));
+    Object.assign(site.engine, ATTACHED);
+    onTestFinished(() => void Object.assign(site.engine, own));
   },
 };
 const NAMES = Object.keys(CLUSTERS) as (keyof typeof CLUSTERS)[];

@@ -31,7 +31,7 @@ const OFFLINE: LossInfo = { ...LOSS, cause: "set-aside", state: "offline" };
 /** As with a real controller, the metadata shows a change only after its response. */
 class LossEngine extends MemoryEngine {
   readonly recorded = new Map<string, LossInfo>();
-  readonly losses: RecordedLosses = {
+  override readonly losses: RecordedLosses = {
     list: () =>
       Array.from(this.recorded, ([topic, loss]) => ({ topicId: this.topic(topic)!.topicId, topic, losses: [loss] })),
     dismissalRequest: (id) => newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(RECORD_LOSS_TAG, id)] }),

@@ -30,7 +30,7 @@ const DISCARD = {
 
 class DiscardEngine extends MemoryEngine {
   #recorded: readonly TopicDiscards[] = [];
-  readonly discards: RecordedDiscards = {
+  override readonly discards: RecordedDiscards = {
     list: () => this.#recorded,
     dismissalRequest: (id) => newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(DISCARDS_TAG, id)] }),
   };

@@ -4,16 +4,17 @@
  */
 import { errorCode, randomUuid, seededRandom } from "@vitrine/core";
 import type { Action, ActionChange, ActionType, ErrorName, Uuid } from "@vitrine/core";
-import type {
-  Caller,
-  SharedEngine,
-  BrokerInfo,
-  CallFailure,
-  CallOptions,
-  CallResult,
-  Engine,
-  QuotaState,
-  TopicInfo,
+import {
+  type BrokerInfo,
+  type Caller,
+  type CallFailure,
+  type CallOptions,
+  type CallResult,
+  type Engine,
+  LocalEngine,
+  type QuotaState,
+  type SharedEngine,
+  type TopicInfo,
 } from "@vitrine/kafka-client/engine";
 import { BATCH_AT, buildBatch, patchBatch, readRecords, sealBatch, splitBatches } from "@vitrine/protocol";
 import {
@@ -39,7 +40,7 @@ export type Fault =
   | { readonly error: ErrorName; readonly message?: string; readonly appended?: boolean; readonly times?: number }
   | { readonly lost: CallFailure; readonly append?: boolean; readonly times?: number };
 
-export class MemoryEngine implements SharedEngine, MemoryState {
+export class MemoryEngine extends LocalEngine implements SharedEngine, MemoryState {
   readonly selfId = null;
   readonly clusterId: string = "MemoryClusterOfTests00";
   autoCreate = true;
@@ -62,6 +63,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
   readonly auditEntries: Action[] = [];
+  override readonly auditLog = { entries: (): readonly Action[] => this.auditEntries };
   readonly #listeners = new Set<() => void>();
   readonly #appendListeners = new Set<() => void>();
   #offset = 1;
@@ -117,10 +119,6 @@ export class MemoryEngine implements SharedEngine, MemoryState {
 
   metadataPosition() {
     return { offset: this.#offset as ReturnType<Engine["metadataPosition"]>["offset"], epoch: 6 };
-  }
-
-  actions(): readonly Action[] {
-    return this.auditEntries;
   }
 
   noteAction(type: ActionType, changes: readonly ActionChange[], caller?: Caller): void {

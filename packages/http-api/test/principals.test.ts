@@ -144,7 +144,9 @@ test("the broker sees the caller's principal on every request", async () => {
     expect.arrayContaining([...keys, ApiKey.InitProducerId, ApiKey.EndTxn]),
   );
   expect(new Set(his.map(({ user }) => user))).toEqual(new Set(["bob"]));
-  const actions = engine.actions().filter(({ changes }) => changes.some(({ name }) => name.startsWith("bobs")));
+  const actions = engine
+    .auditLog!.entries()
+    .filter(({ changes }) => changes.some(({ name }) => name.startsWith("bobs")));
   expect(new Set(actions.map(({ by }) => by.principal))).toEqual(new Set(["User:bob"]));
 });
 

@@ -8,6 +8,7 @@ import { CleanupPolicy } from "../src/placement/cleanup-policy.ts";
 import { StreamPlacement } from "../src/placement/stream-placement.ts";
 import { planPlacement, type PlacementPlan } from "../src/placement/placement-plan.ts";
 import { serve } from "./harness.ts";
+import { ATTACHED } from "../../kafka-client/test/fake-engine.ts";
 
 const HOME = partitionOfKey(Buffer.from("ann"), 3);
 const [LAGGING, OTHER] = [0, 1, 2].filter((partition) => partition !== HOME) as [number, number];
@@ -62,7 +63,7 @@ async function setUp(records: readonly { key: string; partition: number }[] = []
     services: { engine, cleanupPolicy: new CleanupPolicy(engine), keyStates: new KeyStates(engine) },
   };
   const topic = engine.topic("t")!;
-  Object.assign(engine, { isAttached: true });
+  Object.assign(engine, ATTACHED);
   vi.useFakeTimers();
   return { broker, caller, topic, plan: (body = [ANN]) => planPlacement(caller, topic, body, OPTIONS) };
 }

@@ -9,6 +9,7 @@ import { type Harness, serve } from "./harness.ts";
 import { liveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 import { Users } from "./users.ts";
+import { ATTACHED } from "../../kafka-client/test/fake-engine.ts";
 
 const PARTITIONS = 6;
 const PATH = "/topics/t/records";
@@ -211,7 +212,7 @@ test("TB7 a partition that cannot be searched fails the tombstone, and all of a 
 });
 
 test("TB6 TB7 a scan that gets no response ends at its time limit", async () => {
-  const h = await setUp([LOW], { engine: Object.assign(new MemoryEngine(), { isAttached: true }) });
+  const h = await setUp([LOW], { engine: Object.assign(new MemoryEngine(), ATTACHED) });
   const call = h.engine.call.bind(h.engine);
   const released = Promise.withResolvers<void>();
   onTestFinished(() => released.resolve());

@@ -34,6 +34,8 @@ export class Harness {
     const config = new Map<string, string>();
     this.topic = { topicId: TOPIC_ID, name: "orders", internal: false, partitions, config, minInsyncReplicas: 2 };
     const cluster: ClusterMetadata = {
+      connections: null,
+      outage: () => null,
       selfId,
       topic: () => this.topic,
       topicById: () => this.topic,

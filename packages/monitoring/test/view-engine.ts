@@ -1,8 +1,15 @@
 /** An engine whose metadata the test sets directly, for live view tests. It does not serve requests. */
-import { Offset, randomUuid, seededRandom, type Action, type PartitionPositions } from "@vitrine/core";
-import type { BrokerInfo, CallResult, Engine, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import { Offset, randomUuid, seededRandom, type PartitionPositions } from "@vitrine/core";
+import {
+  type BrokerInfo,
+  type CallResult,
+  type Engine,
+  LocalEngine,
+  type PartitionInfo,
+  type TopicInfo,
+} from "@vitrine/kafka-client/engine";
 
-export class ViewEngine implements Engine {
+export class ViewEngine extends LocalEngine implements Engine {
   readonly selfId: number | null;
   readonly clusterId = "ViewClusterOfTests0000";
   controller = 1;
@@ -10,6 +17,12 @@ export class ViewEngine implements Engine {
   /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
   readonly contacted = new Set<number>();
+  override readonly membership: Engine["membership"] = {
+    controllerEpoch: () => this.metadataPosition().epoch,
+    removedBrokers: () => [],
+    awaitBroker: () => Promise.resolve(),
+    recordContact: (node) => void this.contacted.add(node),
+  };
   readonly #random = seededRandom(11);
   readonly #topics = new Map<string, TopicInfo>();
   readonly #brokers = new Map<number, BrokerInfo>();
@@ -17,6 +30,7 @@ export class ViewEngine implements Engine {
   #offset = 0;
 
   constructor(selfId: number | null = null) {
+    super();
     this.selfId = selfId;
     for (const id of [1, 2, 3]) this.#brokers.set(id, broker(id));
   }
@@ -53,10 +67,6 @@ export class ViewEngine implements Engine {
     return { offset: Offset(this.#offset), epoch: 6 };
   }
 
-  actions(): readonly Action[] {
-    return [];
-  }
-
   noteAction(): void {}
 
   clusterSetting(name: string): string | null {
@@ -78,10 +88,6 @@ export class ViewEngine implements Engine {
 
   ages(): ReadonlyMap<number, number> {
     return new Map([...this.#brokers.keys()].map((id) => [id, 7]));
-  }
-
-  recordContact(node: number): void {
-    this.contacted.add(node);
   }
 
   create(name: string, partitions: number): void {

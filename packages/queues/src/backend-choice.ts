@@ -25,7 +25,7 @@ export class BackendChoice {
 
   constructor(engine: Engine) {
     this.#engine = engine;
-    this.known = engine.isAttached ? null : native(engine);
+    this.known = engine.extensions.has("queues") ? native(engine) : null;
   }
 
   /** A failure is not cached, because the cluster may be upgraded. */

@@ -20,7 +20,7 @@ export function targetOf(queue: string, offsets: readonly ShareOffset[]): QueueT
 /** Has no topics if the queue does not exist. */
 export async function readTarget(admin: Admin, queue: string): Promise<QueueTarget> {
   const target = targetOf(queue, await admin.shareOffsets(queue, { skipLag: true }));
-  if (target.topics.length > 0) await admin.engine.loadTopics?.(target.topics.map(({ name }) => name));
+  if (target.topics.length > 0) await admin.engine.loadTopics(target.topics.map(({ name }) => name));
   return target;
 }
 

@@ -18,6 +18,7 @@ import {
   type ShareFetchRequest,
   tagJson,
 } from "@vitrine/protocol/types";
+import { fakeEngine } from "../../kafka-client/test/fake-engine.ts";
 
 const topicId = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 export const TARGET = { queue: "jobs", topics: [{ name: "jobs", id: topicId }] };
@@ -65,7 +66,7 @@ export class FakeLeaders {
           void this.#serve(apiKey, body, (options.to as { node: number }).node).then(resolve);
         }),
     };
-    return engine as unknown as Engine;
+    return fakeEngine(engine);
   }
 
   get listenerCount(): number {

@@ -103,7 +103,7 @@ export class SchemaLog {
     // A process that has just started has no metadata yet.
     if (!(await untilMetadata(engine, () => engine.brokers().length > 0, deadline)))
       return registryErrors.storeFailed("no broker of the cluster responds");
-    await engine.loadTopics?.([SCHEMAS_TOPIC]);
+    await engine.loadTopics([SCHEMAS_TOPIC]);
     let message = "";
     while (performance.now() < deadline) {
       const topic = engine.topic(SCHEMAS_TOPIC);
@@ -113,7 +113,7 @@ export class SchemaLog {
       if (read === "more") continue;
       message = read.message;
       if (FATAL_ERRORS.has(message)) break;
-      engine.refreshMetadata?.([SCHEMAS_TOPIC], "retry");
+      engine.refreshMetadata([SCHEMAS_TOPIC], "retry");
       await sleep(PAUSE_MS, undefined, engine);
     }
     return registryErrors.storeFailed(`the topic ${SCHEMAS_TOPIC} cannot be read: ${message}`);

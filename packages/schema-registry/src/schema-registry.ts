@@ -81,7 +81,7 @@ export class SchemaRegistry implements RegistryAccess {
     const { promise, resolve, reject } = Promise.withResolvers<Reply | RegistryError>();
     const deadline = performance.now() + TURN_WITHIN_MS;
     this.#waiting.push({ decide, deadline, resolve: resolve as Waiting["resolve"], reject });
-    const isFirst = this.#engine.isAttached && this.#engine.topic(SCHEMAS_TOPIC) === undefined;
+    const isFirst = this.#engine.cache !== null && this.#engine.topic(SCHEMAS_TOPIC) === undefined;
     if (!this.#isWriting) void this.#writeWaiting();
     const reply = await promise;
     // SR38. A timer can fire up to a millisecond early.

@@ -89,7 +89,7 @@ class ConsoleConsumer {
           return [];
         });
       await (this.#printing = this.#print(batches));
-      const outage = this.#admin.engine.outage?.();
+      const outage = this.#admin.engine.outage();
       if (outage) this.#warnOnce(outage.reason);
       const nowMs = performance.now();
       if (batches.length > 0) lastRecordMs = nowMs;
@@ -105,7 +105,7 @@ class ConsoleConsumer {
   #hasTimedOut(idleMs: number): boolean {
     const { timeoutMs, options } = this.#settings;
     if (idleMs < timeoutMs) return false;
-    const outage = this.#admin.engine.outage?.();
+    const outage = this.#admin.engine.outage();
     if (outage) throw new CommandError(`The output may be incomplete: ${outage.reason}.`);
     const hasJoined = options.groupId === undefined || this.#consumer.groupState().isStable;
     if (this.#selection === "" || (hasJoined && this.#consumer.isCaughtUp())) return true;
@@ -118,7 +118,7 @@ class ConsoleConsumer {
     const { topics, createsTopic, excludesInternal } = this.#settings;
     const { engine } = this.#admin;
     if (typeof topics === "string") return [(await requestTopic(this.#admin, topics, createsTopic)) ?? []].flat();
-    await engine.loadTopics?.(null);
+    await engine.loadTopics(null);
     return [...engine.topics()].filter(({ name, internal }) => topics.test(name) && !(internal && excludesInternal));
   }
 

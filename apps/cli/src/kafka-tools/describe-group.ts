@@ -33,7 +33,7 @@ async function offsetsTable(admin: Admin, { group, members }: GroupDescription):
       }
   const sorted = [...rows.values()].toSorted((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
   const byTopic = Map.groupBy(sorted, ({ topic }) => topic);
-  await admin.engine.loadTopics?.([...byTopic.keys()]);
+  await admin.engine.loadTopics([...byTopic.keys()]);
   const cells = [];
   for (const [name, ofTopic] of byTopic) {
     const topic = admin.engine.topic(name);

@@ -15,8 +15,8 @@ export function topicPattern(source: string): RegExp {
 
 /** Ordered by name. */
 export async function allTopics({ engine }: Admin): Promise<TopicInfo[]> {
-  if ((await engine.loadTopics?.(null)) === false)
-    fail(failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding"));
+  if (!(await engine.loadTopics(null)))
+    fail(failureOf("BROKER_NOT_AVAILABLE", engine.outage()?.reason ?? "no broker is responding"));
   return [...engine.topics()].toSorted((a, b) => compareText(a.name, b.name));
 }
 
@@ -24,10 +24,10 @@ export async function allTopics({ engine }: Admin): Promise<TopicInfo[]> {
 export async function requestTopic(admin: Admin, name: string, allowAutoCreation: boolean): Promise<TopicInfo | null> {
   checkName(name);
   try {
-    await admin.engine.loadTopics?.([name]);
+    await admin.engine.loadTopics([name]);
     if (admin.engine.topic(name) === undefined) {
       const error = await admin.topicError(name, { allowAutoCreation });
-      admin.engine.refreshMetadata?.([name], "retry");
+      admin.engine.refreshMetadata([name], "retry");
       if (error !== "NONE") fail(failureOf(error, `cannot use topic ${name}: ${error}`));
     }
   } catch (error) {

@@ -99,8 +99,8 @@ export class Target {
       if (found.nodeId === brokerId) return id;
       // A broker that a loaded machine has briefly fenced leads nothing until Kafka rebalances, up to 5 minutes later.
       const name = COORDINATOR_TOPICS[kind];
-      await engine.loadTopics?.([name]);
-      engine.refreshMetadata?.([name], "retry");
+      await engine.loadTopics([name]);
+      engine.refreshMetadata([name], "retry");
       const topic = engine.topic(name);
       if (topic?.partitions.every(({ leader }) => leader !== brokerId))
         await new Admin(engine).electPreferredLeaders([topic]);

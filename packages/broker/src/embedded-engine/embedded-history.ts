@@ -2,13 +2,14 @@
 import type { Broker, MetadataStep, PastState } from "@vitrine/broker";
 import { configOf, describeConfigs } from "@vitrine/metadata";
 import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
-import type {
-  CallResult,
-  Engine,
-  ChangedSetting,
-  ClusterHistory,
-  ClusterStep,
-  PastCluster,
+import {
+  type CallResult,
+  type ChangedSetting,
+  type ClusterHistory,
+  type ClusterStep,
+  type Engine,
+  LocalEngine,
+  type PastCluster,
 } from "@vitrine/kafka-client/engine";
 import { ImageReader } from "./image-reader.ts";
 
@@ -37,7 +38,7 @@ export function embeddedHistory(broker: Broker): ClusterHistory {
 
 function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: ReadonlyMap<string, string>): Engine {
   const reader = new ImageReader(() => image, properties);
-  return {
+  const own: Omit<Engine, keyof LocalEngine> = {
     selfId: null,
     clusterId: image.clusterId,
     topic: (name) => reader.topic(name),
@@ -49,7 +50,6 @@ function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: R
     hasQuorum: () => hasQuorum !== false,
     metadataPosition: () => reader.metadataPosition(),
     onMetadata: () => () => {},
-    actions: () => [],
     noteAction: () => {},
     clusterSetting: (name) => configOf(image, "broker", "").get(name) ?? null,
     quota: () => null,
@@ -61,6 +61,7 @@ function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: R
     },
     ages: () => new Map(),
   };
+  return Object.assign(new LocalEngine(), own);
 }
 
 function stepOf(step: MetadataStep, properties: ReadonlyMap<string, string>): ClusterStep {

@@ -46,7 +46,7 @@ test("a request to the controller and an audit log entry have the caller's princ
   await engine.call(ApiKey.ListPartitionReassignments, request, { to: "controller", timeoutMs: 30_000 });
   engine.noteAction("delete-groups", [{ of: "group", name: "g", field: "group", before: "empty", after: null }]);
   expect(call.mock.calls.map((parameters) => parameters[4])).toEqual([ALICE, ALICE]);
-  await expect.poll(() => engine.actions().map(({ by }) => by)).toEqual([ALICE.actor]);
+  await expect.poll(() => engine.auditLog!.entries().map(({ by }) => by)).toEqual([ALICE.actor]);
   const commands = decide.mock.calls.flatMap(([{ type, principal }]) => (principal?.name === "alice" ? [type] : []));
   expect(commands).toEqual(["listPartitionReassignments", "noteAction"]);
 });

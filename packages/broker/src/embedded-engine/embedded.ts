@@ -19,7 +19,6 @@ import {
 } from "@vitrine/broker";
 import {
   HTTP_CLIENT_ID,
-  type Action,
   type ActionChange,
   type ActionType,
   ANONYMOUS,
@@ -39,18 +38,20 @@ import {
 } from "@vitrine/protocol/types";
 import { Echoes } from "./echoes.ts";
 import { embeddedHistory } from "./embedded-history.ts";
-import type {
-  BrokerInfo,
-  CallOptions,
-  CallResult,
-  Caller,
-  SharedEngine,
-  MetadataPosition,
-  QuotaState,
-  RecordedDiscards,
-  RecordedLosses,
-  TopicInfo,
-  ClusterHistory,
+import {
+  type BrokerInfo,
+  type Caller,
+  type CallOptions,
+  type CallResult,
+  type ClusterHistory,
+  LocalEngine,
+  type Membership,
+  type MetadataPosition,
+  type QuotaState,
+  type RecordedDiscards,
+  type RecordedLosses,
+  type SharedEngine,
+  type TopicInfo,
 } from "@vitrine/kafka-client/engine";
 import { ImageReader } from "./image-reader.ts";
 import { awaitBroker, catchUp } from "./metadata-barrier.ts";
@@ -84,16 +85,25 @@ export function embeddedEngine(options: EmbeddedEngineOptions): SharedEngine {
   return new EmbeddedEngine(options);
 }
 
-class EmbeddedEngine implements SharedEngine {
+class EmbeddedEngine extends LocalEngine implements SharedEngine {
   readonly selfId: NodeId | null;
   readonly clusterId: string;
-  readonly history: ClusterHistory;
-  readonly losses: RecordedLosses = { list: () => this.#reader.losses(), dismissalRequest: dismissLossesRequest };
-  readonly discards: RecordedDiscards = {
+  override readonly history: ClusterHistory;
+  override readonly losses: RecordedLosses = {
+    list: () => this.#reader.losses(),
+    dismissalRequest: dismissLossesRequest,
+  };
+  override readonly discards: RecordedDiscards = {
     list: () => this.#reader.discards(),
     dismissalRequest: dismissDiscardsRequest,
   };
-  readonly removedBrokers = () => removedBrokers(this.#broker.image);
+  override readonly auditLog = { entries: () => this.#broker.image.actions };
+  override readonly membership: Membership = {
+    controllerEpoch: () => this.#broker.quorumLeader.epoch,
+    removedBrokers: () => removedBrokers(this.#broker.image),
+    awaitBroker: (node) => awaitBroker(this, node),
+    recordContact: (node) => void this.#lastContactMs.set(node, this.#options.nowMs()),
+  };
   readonly #broker: Broker;
   readonly #options: EmbeddedEngineOptions;
   readonly #listeners = new Set<() => void>();
@@ -107,6 +117,7 @@ class EmbeddedEngine implements SharedEngine {
   #isNotifyScheduled = false;
 
   constructor(options: EmbeddedEngineOptions) {
+    super();
     this.#options = options;
     this.#broker = options.broker;
     this.#internal = { principal: options.broker.access.ownPrincipal };
@@ -146,15 +157,11 @@ class EmbeddedEngine implements SharedEngine {
     return this.#broker.quorumLeader.leaderId;
   }
 
-  controllerEpoch(): number {
-    return this.#broker.quorumLeader.epoch;
-  }
-
   hasQuorum(): boolean {
     return this.#broker.hasQuorum();
   }
 
-  hasCaughtUp(): boolean {
+  override hasCaughtUp(): boolean {
     return this.#broker.hasCaughtUp;
   }
 
@@ -167,12 +174,8 @@ class EmbeddedEngine implements SharedEngine {
     return () => this.#listeners.delete(listener);
   }
 
-  reloadMetadata(): Promise<boolean> {
+  override reloadMetadata(): Promise<boolean> {
     return catchUp(this);
-  }
-
-  awaitBroker(node: NodeId): Promise<void> {
-    return awaitBroker(this, node);
   }
 
   ages(): ReadonlyMap<NodeId, number> {
@@ -181,10 +184,6 @@ class EmbeddedEngine implements SharedEngine {
     for (const [id, lastContactMs] of this.#lastContactMs) ages.set(id, Math.max(0, nowMs - lastContactMs));
     if (this.selfId !== null) ages.set(this.selfId, 0);
     return ages;
-  }
-
-  recordContact(node: NodeId): void {
-    this.#lastContactMs.set(node, this.#options.nowMs());
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = this.#internal): Promise<CallResult<Body>> {
@@ -215,10 +214,6 @@ class EmbeddedEngine implements SharedEngine {
           if (open) this.#route(apiKey, request, options, caller, settle);
         }, waitMs);
     });
-  }
-
-  actions(): readonly Action[] {
-    return this.#broker.image.actions;
   }
 
   noteAction(action: ActionType, changes: readonly ActionChange[], caller = this.#internal): void {

@@ -19,7 +19,7 @@ export async function removeSinkGroup(worker: Worker, connector: string): Promis
   const [admin, group] = [new Admin(engine), defaultSinkGroup(connector)];
   try {
     const committed = await admin.fetchOffsets(group);
-    await engine.loadTopics?.(committed.map(({ topic }) => topic));
+    await engine.loadTopics(committed.map(({ topic }) => topic));
     await state.writeOffsets(
       connector,
       committed.map(({ topic, partition, offset, metadata }) => [
@@ -48,7 +48,7 @@ export async function restoreSinkGroup({ engine, state }: Worker, connector: str
       leaderEpoch: -1,
       topicId: offset["topic_id"],
     }));
-    await engine.loadTopics?.(commits.map(({ topic }) => topic));
+    await engine.loadTopics(commits.map(({ topic }) => topic));
     // An operator may have set offsets meanwhile. The offsets of a topic that was deleted meanwhile are void.
     const present = new Set((await admin.fetchOffsets(group)).map(partitionId));
     const valid = commits.filter((commit) => {

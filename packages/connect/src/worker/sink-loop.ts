@@ -23,7 +23,7 @@ const MOVED_MS = 15_000;
 export async function runSink(runtime: TaskRuntime): Promise<void> {
   const { topics, "topics.regex": regex } = runtime.spec.framework.sink;
   // Before the consumer subscribes, or it would join its group with only some of the pattern's topics.
-  await runtime.host.engine.loadTopics?.(regex === "" ? topics : null);
+  await runtime.host.engine.loadTopics(regex === "" ? topics : null);
   const loop = new SinkLoop(runtime);
   try {
     await loop.run();

@@ -73,7 +73,7 @@ export class MirrorCheckpointTask implements SourceTask {
   /** Reads the offset syncs written so far. */
   async #readSyncs(target: Engine, signal: AbortSignal): Promise<void> {
     const topic = offsetSyncsTopic(namesOf(this.#config));
-    await target.loadTopics?.([topic]);
+    await target.loadTopics([topic]);
     if (target.topic(topic) === undefined) return;
     const context = { engine: target, closing: this.#context!.signal };
     const until = this.#tail === null ? signal : AbortSignal.any([signal, AbortSignal.timeout(SYNC_READ_MS)]);

@@ -1,5 +1,4 @@
 import { parseSettings } from "@vitrine/connect";
-import type { Engine } from "@vitrine/kafka-client/engine";
 import { Consumer } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";
@@ -9,6 +8,7 @@ import { mirrorSource } from "./mirror-source.ts";
 import { OffsetSyncs } from "./offset-syncs.ts";
 import { positionAfter, sourceOffsetOf } from "./source-offsets.ts";
 import { checkpointsTopic, chooser, isFromTarget, remoteTopic, topicChooser } from "./topic-names.ts";
+import { fakeEngine } from "../../../kafka-client/test/fake-engine.ts";
 
 const names = { source: "west", target: "east", keepsNames: false };
 
@@ -80,7 +80,7 @@ test("IO92a an offset of an earlier release resumes, and from then on names its 
 test("IO92a a stored offset restarts at offset 0 only if it names another topic", () => {
   const resume = (stored: Parameters<typeof positionAfter>[0], topicId: string, hasSubstituteId = false) => {
     const topic = { name: "t", topicId, hasSubstituteId, partitions: [] };
-    const consumer = new Consumer({ topic: () => topic, onMetadata: () => () => {} } as unknown as Engine);
+    const consumer = new Consumer(fakeEngine({ topic: () => topic, onMetadata: () => () => {} }));
     const partition = { topic: "t", partition: 0 };
     consumer.assign([partition]);
     consumer.seek(partition, positionAfter(stored, !hasSubstituteId)!);

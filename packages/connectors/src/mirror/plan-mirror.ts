@@ -51,10 +51,10 @@ async function assignPartitions(
   const isWanted = topicChooser(config, names);
   const isExcluded = matcher(config["config.properties.blacklist"] ?? config["config.properties.exclude"]);
   const isCopied = (setting: string) => config["sync.topic.configs.enabled"] && !isExcluded(setting);
-  await source.loadTopics?.(null);
+  await source.loadTopics(null);
   const wanted = [...source.topics()].flatMap(({ name, internal }) => (!internal && isWanted(name) ? [name] : []));
-  await target.loadTopics?.(wanted.map((name) => remoteTopic(name, names)));
-  const outage = source.outage?.() ?? null;
+  await target.loadTopics(wanted.map((name) => remoteTopic(name, names)));
+  const outage = source.outage();
   if (outage !== null) throw new RetriableError(`the source cluster: ${outage.reason}`);
   const topics = wanted.toSorted().flatMap((name) => source.topic(name) ?? []);
   const parts: string[] = [];

@@ -1,14 +1,14 @@
 import { rejectAs, rejectRequest } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
-/** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */
-export function rejectIfAttached(
-  { isAttached }: Engine,
+/** Returns a capability of an engine, or rejects the request with 501. `what` starts the error message. */
+export function requireCapability<Capability>(
+  capability: Capability | null | false,
   what: string,
   hint = "this feature requires a Vitrine cluster",
-): void {
-  if (isAttached !== true) return;
-  rejectRequest({
+): Capability {
+  if (capability !== null && capability !== false) return capability;
+  return rejectRequest({
     status: 501,
     slug: "attached",
     title: "Not supported on an attached cluster",
@@ -19,7 +19,7 @@ export function rejectIfAttached(
 
 /** Reports the outage of a cluster that has never responded, which would otherwise appear empty. */
 export function rejectIfNeverConnected(engine: Engine): void {
-  const outage = engine.clusterId === "" ? (engine.outage?.() ?? null) : null;
+  const outage = engine.clusterId === "" ? engine.outage() : null;
   if (outage === null) return;
   const { sinceMs, reason } = outage;
   const since = new Date(sinceMs).toISOString();

@@ -1,6 +1,6 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
 import { ANONYMOUS, NODE_PRINCIPAL, principalText } from "@vitrine/core";
-import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
+import { type Caller, type Cluster, type Engine, settingsEngine } from "@vitrine/kafka-client/engine";
 import { actorOf, type Identity, isFromOwnPage } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -92,7 +92,7 @@ export function bindCallers(
   app.decorateRequest("writerName", {
     getter(this: FastifyRequest) {
       // Brokers know a user's name already, and Apache Kafka tracks no writers.
-      if (this.principal.name !== ANONYMOUS.name || cluster.internal.isAttached) return "";
+      if (this.principal.name !== ANONYMOUS.name || !cluster.internal.extensions.has("writer-names")) return "";
       return isFromConsole(this) ? "Console" : writerNameOf(this.headers);
     },
   });
@@ -128,9 +128,9 @@ export function bindCallers(
         principal.name === ANONYMOUS.name ? writerNameOf(request.headers) : principal.name,
       ),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
-      schemasOf: schemasOfTopic(engine.isAttached ? engine : cluster.internal, schemas, principal),
-      // A topic's readers need no access to the command topic. An attached cluster may accept only their credentials.
-      declaredSerdes: (topic) => catalogs.serdesOf(engine.isAttached ? engine : cluster.internal, topic),
+      schemasOf: schemasOfTopic(settingsEngine(cluster, engine), schemas, principal),
+      // A topic's readers need no access to the command topic.
+      declaredSerdes: (topic) => catalogs.serdesOf(settingsEngine(cluster, engine), topic),
       recordLimit: identity.recordLimit,
     };
   });

@@ -26,7 +26,7 @@ const PROCESS_VIEWS: ReadonlySet<ViewSpec["kind"]> = new Set([
 ]);
 
 export function isCatchingUp(engine: Engine): boolean {
-  return engine.hasCaughtUp?.() === false;
+  return !engine.hasCaughtUp();
 }
 
 export function needsMetadata(view: ViewSpec | null): boolean {

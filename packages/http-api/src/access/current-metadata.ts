@@ -23,7 +23,7 @@ export function reloadBeforeChanges(app: FastifyInstance): void {
 
 async function reload({ admin, engine, params }: FastifyRequest): Promise<void> {
   const { topic = "" } = params as { topic?: string };
-  if (!engine.isAttached) await admin.reloadMetadata();
-  // Of an attached cluster only topics are cached.
+  if (engine.cache === null) await admin.reloadMetadata();
+  // A cache holds only topics.
   else if (checkTopicName(topic) === null) await admin.reloadMetadata([topic]);
 }

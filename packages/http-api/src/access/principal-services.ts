@@ -1,6 +1,6 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
 import { principalKey } from "@vitrine/core";
-import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
+import { type Caller, type Cluster, type Engine, settingsEngine } from "@vitrine/kafka-client/engine";
 import { KeyStates, Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { GroupTimes, KnownRuns, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
@@ -88,7 +88,7 @@ export class PrincipalServices {
     const engine = this.#cluster.engineFor({ principal, visibility });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
-    const settings = engine.isAttached ? engine : this.#cluster.internal;
+    const settings = settingsEngine(this.#cluster, engine);
     const cleanupPolicy = new CleanupPolicy(settings);
     const producer = new Producer(engine, producerOptions);
     return {

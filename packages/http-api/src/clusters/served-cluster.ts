@@ -9,15 +9,15 @@ export function servedCluster(
 ): ServedCluster {
   const brokers = engine.brokers();
   const active = brokers.filter(({ fenced }) => !fenced).length;
-  const outage = engine.outage?.() ?? null;
+  const outage = engine.outage();
   const isDown = outage !== null || active === 0;
   return {
     name: engine.clusterSetting(CLUSTER_NAME) ?? at.name,
     colour: engine.clusterSetting(CLUSTER_COLOUR) ?? at.colour ?? null,
     path: at.path,
     cluster_id: engine.clusterId === "" ? null : engine.clusterId,
-    attached: engine.isAttached === true,
-    read_only: engine.isReadOnly === true,
+    attached: engine.kind === "attached",
+    read_only: engine.isReadOnly,
     state: isDown ? "down" : "up",
     down_since_ms: outage?.sinceMs ?? null,
     reason: outage?.reason ?? (isDown ? "no broker is active" : null),

@@ -3,7 +3,7 @@ import { ABSENT_VERSION, parseVersion, type RecordVersion, rejectRequest, throwP
 import { denialOf, type Identity } from "@vitrine/http-server";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";
 import type { Envelope } from "../body/envelope.ts";
 
@@ -22,7 +22,7 @@ export function readCondition(
   ifNoneMatch: string | undefined,
 ): Condition | undefined {
   if (ifMatch === undefined && ifNoneMatch === undefined) return undefined;
-  rejectIfAttached(services.engine, "a write cannot have a condition");
+  requireCapability(services.engine.extensions.has("conditional-writes"), "a write cannot have a condition");
   const denial = denialOf(identity, "READ", "TOPIC", topic);
   if (denial !== null) throwProblem({ ...denial, detail: `${denial.detail}, which a conditional write requires` });
   const hint = `send If-Match with one version from GET /topics/${topic}/latest?key=KEY, or If-None-Match: * alone`;

@@ -35,7 +35,7 @@ export abstract class HostedMember {
       offsetReset: terms.from ?? "earliest",
       isolation: terms.isolation ?? "committed",
       prefetchBytes: 0,
-      verifyTopicIds: engine.isAttached === true,
+      verifyTopicIds: engine.cache !== null,
       ...(terms.assignor !== undefined && { assignors: [terms.assignor] }),
       ...(terms.session_timeout_ms !== undefined && { sessionTimeoutMs: terms.session_timeout_ms }),
       ...(terms.max_poll_interval_ms !== undefined && { maxPollIntervalMs: terms.max_poll_interval_ms }),
@@ -103,10 +103,10 @@ export abstract class HostedMember {
     finish();
   }
 
-  /** Runs `commit` once the topic ids are current. An attached cluster's cache may have missed a recreation (HM6). */
+  /** Runs `commit` once the topic ids are current. A cache may have missed a recreation (HM6). */
   async withCurrentTopics<Result>(offsets: readonly TopicPartition[], commit: () => Promise<Result> | Result) {
     const { coordinator } = this.consumer;
-    if (this.engine.isAttached !== true || coordinator === null) return commit();
+    if (this.engine.cache === null || coordinator === null) return commit();
     const done = confirmTopicIds(this.engine, coordinator, [...new Set(offsets.map((at) => at.topic))]).then(commit);
     this.#deferredCommits.add(done);
     return done.finally(() => this.#deferredCommits.delete(done));

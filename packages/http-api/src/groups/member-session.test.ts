@@ -8,6 +8,7 @@ import { rejectionOf } from "../../test/rejection.ts";
 import { advance, finish, settle, timed } from "../../test/stopped-clock.ts";
 import type { MemberSession } from "./member-session.ts";
 import { memberLimit, MemberSessions } from "./member-sessions.ts";
+import { ATTACHED } from "../../../kafka-client/test/fake-engine.ts";
 
 const { signal } = new AbortController();
 const ALL = ["0:0", "0:1", "0:2", "1:0", "1:1", "1:2"];
@@ -330,7 +331,7 @@ describe("committing", () => {
       await poll(session);
       join({ member: "b" });
       await advance(HEARTBEAT_MS);
-      const release = holdCalls(Object.assign(engine, { isAttached: true }), ApiKey.Metadata);
+      const release = holdCalls(Object.assign(engine, ATTACHED), ApiKey.Metadata);
       const done = Promise.all([session.commit(null), step === "leave" ? session.leave("a test") : poll(session)]);
       await settle();
       expect(await committed()).toEqual({});

@@ -74,7 +74,7 @@ function highWatermarks({ engine, topic, partitions }: KeyRead): Promise<Positio
 /** Null if an open transaction has written the key, unless `ignoresOpen` is set. */
 async function readOnce(read: KeyRead, ignoresOpen: boolean): Promise<LatestState | null> {
   const { engine, topic } = read;
-  if (engine.isAttached || read.partitions !== undefined) return readFromLog(read, ignoresOpen);
+  if (!engine.extensions.has("key-index") || read.partitions !== undefined) return readFromLog(read, ignoresOpen);
   // Listed before the lookup, or a write between the two would be neither in the result nor after its cursor.
   const { latest: stable } = await boundsOf(engine, { topic, isolation: "committed" });
   // The lookup that a conditional write makes.

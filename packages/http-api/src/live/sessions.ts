@@ -87,7 +87,7 @@ export function serveSessions(
 function sendClock(sessions: ReadonlySet<Session>): void {
   let fields: string | undefined;
   const textOf = ({ live, engine, context }: SessionHost) => {
-    const hasOutage = !engine.hasQuorum() || engine.outage?.() || context.faults?.hasHttpOutage;
+    const hasOutage = !engine.hasQuorum() || engine.outage() || context.faults?.hasHttpOutage;
     fields ??= `"t":"clock","ts":${Date.now()},"ages":${JSON.stringify(live.ages())}`;
     return `{${fields}${hasOutage ? ',"outage":true' : ""}}`;
   };

@@ -111,7 +111,7 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
   );
   gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable; NaN if that is unknown", () => {
     if (!engine.hasQuorum()) return 0;
-    return engine.isQuorumUnknown?.() === true ? Number.NaN : 1;
+    return engine.isQuorumUnknown() ? Number.NaN : 1;
   });
   gauge(
     "vitrine_metadata_offset",

@@ -18,7 +18,7 @@ export function surveyMetrics<Result>(
   let current: Promise<Result | null> | null = null;
   const run = async () => {
     try {
-      if (isCatchingUp(engine) || (engine.outage?.() ?? null) !== null) return null;
+      if (isCatchingUp(engine) || engine.outage() !== null) return null;
       // Each broker reports the groups it coordinates, so that all brokers together report each group once.
       return await survey({ ...LAG_SURVEY_LIMITS, coordinator: role === "broker" ? engine.selfId : null });
     } catch (error) {

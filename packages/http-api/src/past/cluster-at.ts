@@ -3,7 +3,7 @@ import { httpProblem, rejectAs, rejectRequest, throwProblem } from "@vitrine/api
 import type { ClusterHistory, HistoryPoint, Engine, PastCluster, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
@@ -56,10 +56,9 @@ export async function topicAt({ engine }: RequestContext, name: string, at: stri
 
 /** Rejects the request if `at` is invalid, before the retained history, or in the future. */
 export function clusterAt(engine: Engine, at: string): PastCluster {
-  rejectIfAttached(engine, "cluster history is not available to Kafka clients");
-  const { history } = engine;
-  const [first, last] = [history?.first() ?? null, history?.last() ?? null];
-  if (history === undefined || first === null || last === null)
+  const history = requireCapability(engine.history, "cluster history is not available to Kafka clients");
+  const [first, last] = [history.first(), history.last()];
+  if (first === null || last === null)
     return rejectRequest({
       status: 503,
       slug: "no-history",

@@ -1,8 +1,9 @@
 import { randomBelow, seededRandom } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
 import { expect, test, vi } from "vitest";
 import { CleanupPolicy } from "./cleanup-policy.ts";
+import { fakeEngine } from "../../../kafka-client/test/fake-engine.ts";
 
 const POLICIES = ["delete", "compact", "compact,delete", "delete,compact"];
 const TIMESTAMP_TYPES = ["CreateTime", "LogAppendTime"];
@@ -25,7 +26,7 @@ test("a topic's override wins over the broker's default, which is cached for 10 
     const configs = requested.map(([name, value]) => ({ name, value, synonyms: [] }));
     return { ok: true, body: { results: [{ configs }] } };
   };
-  const policy = new CleanupPolicy({ selfId: 4, call } as unknown as Engine);
+  const policy = new CleanupPolicy(fakeEngine({ selfId: 4, call }));
   let nowMs = 70_000;
   using _clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   let cached = { settings: new Map<string, string>(), untilMs: 0 };

@@ -12,6 +12,8 @@ import { CleanupPolicy } from "./cleanup-policy.ts";
 import { scanForKeys } from "./scan-for-keys.ts";
 import { StreamPlacement } from "./stream-placement.ts";
 import { needsPlan, type PlanOptions, planPlacement } from "./placement-plan.ts";
+import { LocalEngine } from "@vitrine/kafka-client/engine";
+import { ATTACHED } from "../../../kafka-client/test/fake-engine.ts";
 
 /** Keys that murmur2 places in partition 0 of 3, and CRC32 in partition 1. */
 const [ANN, BOB] = range(200)
@@ -27,7 +29,7 @@ const FOLLOW = { followsKeys: true };
 /** `logs` has the keys in each partition. */
 function setUp(logs: readonly (readonly (string | null)[])[], identity = IDENTITY) {
   useFakeClock();
-  const engine = Object.assign(new TransactionalEngine(), { isAttached: true as const });
+  const engine = Object.assign(new TransactionalEngine(), ATTACHED);
   engine.create(TOPIC, logs.length, { "cleanup.policy": "compact" });
   for (const [partition, keys] of logs.entries()) for (const key of keys) engine.write(partition, [key]);
   const caller = {
@@ -61,7 +63,7 @@ test.each([
   "attached: %s, policy %s, follow_keys %s: which records need a plan (TB1)",
   (isAttached, policy, follows, needed) => {
     const { engine, caller } = setUp([]);
-    Object.assign(engine, { isAttached });
+    if (!isAttached) Object.assign(engine, new LocalEngine());
     const records = [TOMBSTONE, VALUE, placed(null, null), placed(null, ANN, 0)];
     for (const count of [1, 2]) {
       engine.create(`t${count}`, count, { "cleanup.policy": policy });

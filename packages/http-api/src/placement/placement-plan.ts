@@ -58,7 +58,7 @@ export function needsPlan(
 ): boolean {
   if (topic.partitions.length <= 1 || followsKeys === false || !body.some(isUnplaced)) return false;
   if (followsKeys === true || body.some(isUnplacedTombstone)) return true;
-  return engine.isAttached !== true && cleanupPolicy.mayBeCompacted(topic);
+  return engine.extensions.has("key-index") && cleanupPolicy.mayBeCompacted(topic);
 }
 
 export class PlacementPlan {
@@ -96,9 +96,10 @@ export async function planPlacement(
   const { engine, cleanupPolicy, keyStates } = services;
   const startMs = performance.now();
   const isCompacted = await cleanupPolicy.isCompacted(topic);
+  const hasKeyIndex = engine.extensions.has("key-index");
   const isFollowed = (placed: Placed) => {
     const isTombstone = placed.record.value === null;
-    const byDefault = engine.isAttached ? isCompacted && isTombstone : isCompacted || isTombstone;
+    const byDefault = hasKeyIndex ? isCompacted || isTombstone : isCompacted && isTombstone;
     return isUnplaced(placed) && (options.followsKeys ?? byDefault);
   };
   // Most writes succeed without READ, so its absence must not be recorded as a denial.
@@ -109,7 +110,7 @@ export async function planPlacement(
   if (!mayReadTopic && isCompacted && keyed.some(isUnplacedTombstone))
     identity.permissions.authorize("READ", "TOPIC", topic.name);
   const mayBePinned = !mayReadTopic || keyLimit !== undefined || options.hasSequence === true;
-  const isBulk = !engine.isAttached && keyed.length >= BULK_RECORDS_MIN && keyed.every(isUnplaced);
+  const isBulk = hasKeyIndex && keyed.length >= BULK_RECORDS_MIN && keyed.every(isUnplaced);
   if (isBulk && keyed.some(isFollowed) && !(mayBePinned && keyed.some(isUnplacedTombstone))) {
     if (options.areEarlierWritesHashed !== true) await options.earlierWrites?.();
     else if (options.isFile === true) return BY_HASH;
@@ -124,13 +125,13 @@ export async function planPlacement(
     });
 
   // A scan finds no timestamps, so it is of no use for a record that cannot move.
-  const wanted = engine.isAttached ? keys.filter(({ pin }) => pin === null) : keys;
+  const wanted = hasKeyIndex ? keys : keys.filter(({ pin }) => pin === null);
   const located = new Map<(typeof keys)[number], Holders | Problem>();
   if (wanted.length > 0) {
     await options.earlierWrites?.();
     const lookup = { ...options, engine, topic, keys: wanted.map(({ key }) => key) };
     const scan = () => (options.scanObstacle ? wanted.map(() => options.scanObstacle!) : scanTopic(lookup));
-    const results = await (engine.isAttached ? scan() : queryLeaders(keyStates, lookup));
+    const results = await (hasKeyIndex ? queryLeaders(keyStates, lookup) : scan());
     for (const [at, result] of results.entries()) located.set(wanted[at]!, result);
   }
   if (performance.now() - startMs >= UNAVAILABLE_MS && options.shouldWithdraw?.() === true) {

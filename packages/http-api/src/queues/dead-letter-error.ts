@@ -49,6 +49,6 @@ function ownerError({ context: { security }, identity }: Viewer, row: QueueSumma
 
 function topicError({ engine, identity }: Viewer, row: QueueSummary | QueueDetail): string | null {
   const topic = "settings" in row ? row.settings.dead_letter_topic : null;
-  if (!topic || engine.isAttached || !identity.permissions.allows("DESCRIBE", "TOPIC", topic)) return null;
+  if (!topic || engine.cache !== null || !identity.permissions.allows("DESCRIBE", "TOPIC", topic)) return null;
   return engine.topic(topic) ? null : `the dead-letter topic ${topic} does not exist; create it, or choose another`;
 }

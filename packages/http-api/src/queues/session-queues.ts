@@ -49,7 +49,7 @@ export class SessionQueues {
 
   receive(frame: ReceiveFrame): void {
     const { engine, gate } = this.#host;
-    if (engine.isReadOnly === true) throwProblem(readOnlyProblem("receiving jobs"));
+    if (engine.isReadOnly) throwProblem(readOnlyProblem("receiving jobs"));
     if (this.#receives.size >= WS_LIMITS.receives) throwProblem(tooMany("receives"));
     checkQuota(engine, null, "fetch");
     this.#checkUnsent();
@@ -72,7 +72,7 @@ export class SessionQueues {
   acknowledge(frame: AcknowledgeFrame): void {
     const { id, queue, acknowledgements } = frame;
     const { engine } = this.#host;
-    if (engine.isReadOnly === true) throwProblem(readOnlyProblem("acknowledging jobs"));
+    if (engine.isReadOnly) throwProblem(readOnlyProblem("acknowledging jobs"));
     const misplaced = misplacedOption(acknowledgements);
     if (misplaced !== null)
       throwProblem({ ...invalidFrame(`acknowledge: ${misplaced.pointer} ${misplaced.detail}`), errors: [misplaced] });

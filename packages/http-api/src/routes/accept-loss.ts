@@ -6,7 +6,7 @@ import { findTopicWith } from "@vitrine/kafka-client";
 import { dataLossOf } from "@vitrine/monitoring";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { authorize, onTopic } from "../access/permissions.ts";
 import { querySchema } from "../http/query.ts";
 import { PartitionParams, replies } from "./schemas.ts";
@@ -33,7 +33,7 @@ export const acceptLossRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const { engine, admin, params, query } = request;
       const { topic: name, partition } = params;
       const force = query.force === true;
-      rejectIfAttached(engine, "a loss cannot be accepted");
+      requireCapability(engine.extensions.has("loss-acceptance"), "a loss cannot be accepted");
       await findTopicWith(engine, name, partition);
       const recorded = engine.losses?.list().find((entry) => entry.topic === name)?.losses;
       if (recorded?.some((loss) => loss.partition === partition && loss.state === "offline"))

@@ -35,14 +35,12 @@ export const actionRoutes: FastifyPluginAsyncTypebox = async (app) => {
     },
     handler(request, reply) {
       const { action: type, name = "", by = "" } = request.query;
-      const rows = request.engine
-        .actions()
-        .filter(
-          (action) =>
-            (type === undefined || action.type === type) &&
-            (name === "" || action.changes.some((change) => change.name.includes(name))) &&
-            (by === "" || isBy(action, by.toLowerCase())),
-        );
+      const rows = (request.engine.auditLog?.entries() ?? []).filter(
+        (action) =>
+          (type === undefined || action.type === type) &&
+          (name === "" || action.changes.some((change) => change.name.includes(name))) &&
+          (by === "" || isBy(action, by.toLowerCase())),
+      );
       return page(request, reply, rows.map(rowOf), latestFirst);
     },
   });

@@ -153,7 +153,7 @@ async function waitUntil(
   let hasMetadata = false;
   const check = async () => {
     // A topic or partition that a Kafka client has just created, and written to, may be unknown to this server.
-    if (!hasMetadata && engine.hasQuorum()) await engine.reloadMetadata?.(topics);
+    if (!hasMetadata && engine.hasQuorum()) await engine.reloadMetadata(topics);
     hasMetadata = true;
     return whyNot(signal);
   };

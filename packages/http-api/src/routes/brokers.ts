@@ -69,7 +69,7 @@ export const brokerRoutes: FastifyPluginAsyncTypebox = async (app) => {
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const faultRules = context.faults?.ruleCount ?? 0;
-      const removed = context.engine.removedBrokers?.() ?? [];
+      const removed = context.engine.membership?.removedBrokers() ?? [];
       const body =
         past === null
           ? {

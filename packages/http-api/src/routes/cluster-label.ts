@@ -1,7 +1,7 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ClusterReply, httpProblem, LabelClusterBody, throwProblem } from "@vitrine/api";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { clusterReply } from "./brokers.ts";
 import { replies } from "./schemas.ts";
@@ -29,7 +29,10 @@ export const clusterLabelRoutes: FastifyPluginAsyncTypebox = async (app) => {
     config: { permission: onCluster("ALTER_CONFIGS"), audit: "detailed", skipsMetadataReload: true },
     async handler(request, reply) {
       const { engine, admin } = request;
-      rejectIfAttached(engine, "the name and colour are stored as Vitrine broker settings");
+      requireCapability(
+        engine.extensions.has("cluster-label"),
+        "the name and colour are stored as Vitrine broker settings",
+      );
       const { body } = request;
       const wanted = Object.entries(body).map(
         ([word, value]) => [`vitrine.cluster.${word}`, typeof value === "string" ? value.trim() : null] as const,

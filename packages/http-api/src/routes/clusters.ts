@@ -17,7 +17,7 @@ export const clusterListRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const { pathPrefix } = context;
   const rows = (engine: Engine) =>
     options.clusters?.rows() ?? [
-      servedCluster(engine, { name: engine.isAttached ? "attached" : "local", path: `${pathPrefix}/` }),
+      servedCluster(engine, { name: engine.kind === "attached" ? "attached" : "local", path: `${pathPrefix}/` }),
     ];
   app.get("/clusters", {
     schema: {

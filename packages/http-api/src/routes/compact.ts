@@ -5,7 +5,7 @@ import { findTopic, findTopicWith } from "@vitrine/kafka-client";
 import { compactTopic } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { querySchema } from "../http/query.ts";
@@ -42,7 +42,11 @@ export const compactRoutes: FastifyPluginAsyncTypebox = async (app) => {
     config: { permission: onTopic("DELETE"), audit: "detailed" },
     async handler(request, reply) {
       const { engine, params, query } = request;
-      rejectIfAttached(engine, "a topic cannot be compacted on request", ON_APACHE_KAFKA);
+      requireCapability(
+        engine.extensions.has("compaction-on-request"),
+        "a topic cannot be compacted on request",
+        ON_APACHE_KAFKA,
+      );
       const type = negotiate(request.headers.accept, undefined, ["application/json", SSE]);
       const { partition } = query;
       const topic = await (partition === undefined

@@ -4,7 +4,7 @@ import { BrokerDrain, CancelledReassignments, DrainBody, ReassignmentPlan } from
 import { BrokerDrains } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
@@ -102,6 +102,9 @@ export const drainRoutes: FastifyPluginAsyncTypebox = async (app) => {
 };
 
 function drainsOf({ admin, services }: Pick<FastifyRequest, "admin" | "services">): BrokerDrains {
-  rejectIfAttached(admin.engine, "a broker can be emptied with a reassignment, but not cordoned or removed");
+  requireCapability(
+    admin.engine.extensions.has("drains"),
+    "a broker can be emptied with a reassignment, but not cordoned or removed",
+  );
   return new BrokerDrains(admin, services.reassignments);
 }

@@ -5,7 +5,7 @@ import { narrowerRoute, PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FaultRules } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { requireStartupToken } from "../access/startup-token.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
@@ -126,7 +126,7 @@ function changeOf({ id }: Fault, before: string | null, after: string | null) {
 }
 
 function rulesOf({ engine }: FastifyRequest, { faultRules }: HttpContext): FaultRules {
-  rejectIfAttached(engine, "faults cannot be injected");
+  requireCapability(engine.extensions.has("faults"), "faults cannot be injected");
   return (
     faultRules ??
     rejectRequest({

@@ -106,7 +106,7 @@ function clusterChecks(engine: Engine, { closing, role, hold }: HttpContext): He
   const self = engine.selfId;
   const registered = self === null ? active > 0 : engine.broker(self)?.fenced === false;
   const { offset, epoch } = engine.metadataPosition();
-  const outage = engine.outage?.() ?? null;
+  const outage = engine.outage();
   const faults = engine
     .brokers()
     .map(({ id, diskFault }) => (diskFault ? `; the disk of broker ${id} is ${describeDiskFault(diskFault)}` : ""))

@@ -196,8 +196,8 @@ async function writeKey(
   const isRaw =
     request.method === "PUT" && mediaType(request.headers["content-type"]).name === "application/octet-stream";
   const records = await recordOfKey(context, params, content, isRaw);
-  // State must not split, even in a topic that is not compacted. On Apache Kafka, the lookup would be a scan.
-  const followsKeys = services.engine.isAttached ? undefined : true;
+  // State must not split, even in a topic that is not compacted. Without an index, the lookup would be a scan.
+  const followsKeys = services.engine.extensions.has("key-index") ? true : undefined;
   const options = { ...writeOptions(query, request.writerName, request.socket), followsKeys };
   // `changeKey` makes another write in each attempt.
   const isRepeatable = request.method !== "PATCH" && request.headers["if-match"] !== "*";

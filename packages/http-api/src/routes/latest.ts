@@ -95,7 +95,7 @@ export const latestRoutes: FastifyPluginAsyncTypebox = async (app) => {
           positions.size > 1 ? all.filter(({ key }) => keys === null || hasKey(keys, key)) : [],
         );
         const warning =
-          splitKey === undefined || !context.engine.isAttached
+          splitKey === undefined || context.engine.extensions.has("key-index")
             ? undefined
             : `the key ${JSON.stringify(splitKey)} is in several partitions of ${topic.name}, so Apache Kafka's ` +
               "compaction can bring an old value back; give all producers one partitioner (librdkafka: murmur2_random)";

@@ -23,7 +23,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope, rejectRequest } from "@vitrine/api";
 import { chargeRequest, type Expansion, URL_TOKEN_PAGES } from "@vitrine/http-server";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
@@ -144,7 +144,8 @@ type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number
 /** The options in the query, the path and the conditional headers. It rejects those that contradict each other. */
 function optionsOf(request: WriteRequest): WriteOptions {
   const options = writeOptions(request.query, request.writerName, request.socket);
-  if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
+  if (options.delayMs > 0)
+    requireCapability(request.context.engine.extensions.has("delayed-jobs"), "a job cannot be delayed");
   const { topic, partition = options.partition } = request.params;
   const condition = readCondition(request, topic, request.headers["if-match"], request.headers["if-none-match"]);
   if (condition === undefined) return partition === options.partition ? options : { ...options, partition };

@@ -17,6 +17,6 @@ export async function readFlow(
     problems,
     omittedProblems: problems.reduce((sum, problem) => sum + problem.symptoms_omitted, omitted),
     seesCluster: engine.visibility?.seesCluster !== false,
-    coverage: engine.isAttached ? "attached" : isLocal ? "broker" : "cluster",
+    coverage: engine.kind === "attached" ? "attached" : isLocal ? "broker" : "cluster",
   };
 }

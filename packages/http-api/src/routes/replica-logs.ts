@@ -54,7 +54,7 @@ export const replicaLogRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const groups = live ? request.live.groupsOf(topic.name) : [];
       const subscribers = ownReplicas ? [] : subscribersOf(context, topic.topicId, query);
       const silent = (silentBrokers ??= new SilentBrokers(
-        engine.isAttached ? RESPONSE_TIMEOUT_MS.attached : RESPONSE_TIMEOUT_MS.own,
+        engine.connections === null ? RESPONSE_TIMEOUT_MS.own : RESPONSE_TIMEOUT_MS.attached,
       ));
       const reports = new Map<NodeId, BrokerReport>();
       const requests = brokersToAsk(context, topic, partitions).map(async (broker) => {
@@ -128,7 +128,7 @@ function brokersToAsk({ engine, processControl }: RequestContext, topic: TopicIn
   // A fenced Vitrine broker may be isolated, and still has a log to show. Apache Kafka does not even list its address.
   return engine
     .brokers()
-    .filter(({ id, fenced }) => id === engine.selfId || (hosts.has(id) && !(fenced && engine.isAttached)));
+    .filter(({ id, fenced }) => id === engine.selfId || (hosts.has(id) && (!fenced || engine.connections === null)));
 }
 
 /** As in the data flow and in a trace, only a caller who may describe the cluster learns the names of other clients. */

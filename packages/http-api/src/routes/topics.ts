@@ -103,7 +103,7 @@ export const topicRoutes: FastifyPluginAsyncTypebox = async (app) => {
           detail: `topic ${name} already exists`,
         });
       if (dryRun) return reply.send({ topic: name, would_create: created });
-      if (created && request.engine.isAttached) await request.admin.awaitPropagation({ name, partitions: 1 });
+      if (created) await request.admin.awaitCachedTopic({ name, partitions: 1 });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
       return reply.send(
         await withSideEffects(created ? "applied" : "none", detailOf(request.context, name, created ? 0 : Infinity)),
@@ -187,7 +187,7 @@ export const topicRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const isChanged = partitions !== topic.partitions.length;
       if (isChanged) await request.admin.createPartitions(topic.name, partitions, { validateOnly });
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
-      if (isChanged && engine.isAttached) await request.admin.awaitPropagation({ name: topic.name, partitions });
+      if (isChanged) await request.admin.awaitCachedTopic({ name: topic.name, partitions });
       return reply.send(
         await withSideEffects(
           isChanged ? "applied" : "none",

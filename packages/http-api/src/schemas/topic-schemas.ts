@@ -26,11 +26,11 @@ export function schemasOfTopic(
     };
     return loaded.get(loading)?.partsOf(topic) ?? loading.then(whenLoaded);
   };
-  if (engine.loadTopics === undefined) return fromRegistry;
+  if (engine.cache === null) return fromRegistry;
   // A network engine knows only the topics that it was asked for.
   return (topic) =>
     engine.topic(SCHEMAS_TOPIC) === undefined
-      ? engine.loadTopics!([SCHEMAS_TOPIC]).then(() => fromRegistry(topic))
+      ? engine.loadTopics([SCHEMAS_TOPIC]).then(() => fromRegistry(topic))
       : fromRegistry(topic);
 }
 

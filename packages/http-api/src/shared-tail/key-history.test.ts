@@ -9,11 +9,12 @@ import { advance, finish, stopClock } from "../../test/stopped-clock.ts";
 import { TOPIC, TransactionalEngine } from "../../test/transactional-engine.ts";
 import { cursorAt } from "../reader/reader-state.ts";
 import { type HistoryQuery, KeyHistory, lastOfEachKey } from "./key-history.ts";
+import { ATTACHED } from "../../../kafka-client/test/fake-engine.ts";
 
 type Change = (engine: TransactionalEngine) => unknown;
 
 const EARLIEST = { from: "earliest" } as const;
-const attached: Change = (engine) => Object.assign(engine, { isAttached: true });
+const attached: Change = (engine) => Object.assign(engine, ATTACHED);
 const damaged: Change = (engine) => engine.store(TOPIC, noRecords(), 0);
 const unavailable: Change = (engine) => failCalls(engine, ApiKey.Fetch, "NOT_LEADER_OR_FOLLOWER");
 const slow =

@@ -76,7 +76,8 @@ export class KeyHistory {
   /** Null if a consumer should read from `start`: it is as fast, or has a gap or an error to report. */
   static async since(engine: Engine, query: HistoryQuery, start: TailStart): Promise<KeyHistory | null> {
     const { topic, keys, isolation } = query;
-    if (start.from === "latest" || keys === null || !isIndexed(keys) || engine.isAttached) return null;
+    if (start.from === "latest" || keys === null || !isIndexed(keys) || !engine.extensions.has("key-index"))
+      return null;
     const partitions = partitionsOf(query);
     const isLeaderless = partitions.some((partition) => (topic.partitions[partition]?.leader ?? -1) === -1);
     if (isLeaderless || earlierPositions(topic, start).size > 0) return null;
@@ -162,7 +163,7 @@ export class KeyHistory {
  * cannot find them all in time.
  */
 export async function lastOfEachKey(engine: Engine, query: HistoryQuery) {
-  if (query.keys === null || !isIndexed(query.keys) || engine.isAttached) return null;
+  if (query.keys === null || !isIndexed(query.keys) || !engine.extensions.has("key-index")) return null;
   const { earliest: from, latest: until } = await boundsOf(engine, query);
   const deadlineMs = performance.now() + START_TIMEOUT_MS;
   const found: FoundRecord[] = [];

@@ -124,8 +124,9 @@ export class SharedTail {
     const behind = round
       .map((waiting) => ({ ...waiting, positions: positionsOf(waiting.request, whole, bounds) }))
       .filter((waiting) => !tryAttach(waiting));
+    const hasKeyIndex = engine.extensions.has("key-index");
     const wanted = behind
-      .filter(({ request, positions }) => engine.isAttached || !prefersKeyIndex(request.keys, positions, latest))
+      .filter(({ request, positions }) => !hasKeyIndex || !prefersKeyIndex(request.keys, positions, latest))
       .map(({ positions }) => positions);
     await backfill(feed, wanted, this.#stepDeadlineMs());
     for (const waiting of behind) tryAttach(waiting);

@@ -10,6 +10,7 @@ import { TOPIC, type TransactionalEngine } from "../../test/transactional-engine
 import { cursorAt } from "../reader/reader-state.ts";
 import { SharedRecord } from "./state/shared-record.ts";
 import { type MemberOptions, TailMember } from "./tail-member.ts";
+import { ATTACHED } from "../../../kafka-client/test/fake-engine.ts";
 
 const RECORD_BYTES = new SharedRecord(logRecord()).sizeBytes;
 const EARLIEST = { from: "earliest" } as const;
@@ -145,7 +146,7 @@ describe("admission", () => {
     append(engine, 1);
     const { attach } = join({ filter: { key: "a" } });
     expect(await attach(EARLIEST)).toBeNull();
-    Object.assign(engine, { isAttached: true });
+    Object.assign(engine, ATTACHED);
     expect(await attach(EARLIEST)).toEqual([0, 0, 0]);
   });
 });

@@ -4,7 +4,7 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, recordCheck, recordTimeMs } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
-import { rejectIfAttached } from "../access/attached.ts";
+import { requireCapability } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { type Envelope, parseRecordsBody } from "../body/envelope.ts";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
@@ -61,7 +61,7 @@ export async function planFrame(
     const result: WriteResult = { offsets: [] };
     results.push(result);
     try {
-      if (delayMs > 0) rejectIfAttached(context.engine, "a job cannot be delayed");
+      if (delayMs > 0) requireCapability(context.engine.extensions.has("delayed-jobs"), "a job cannot be delayed");
       if (own.key) rejectEncodedKeys(topic);
       const condition = readCondition({ identity, services: context }, topic.name, ifMatch, ifNoneMatch);
       const given = parseRecordsBody(Buffer.from(body), nowMs);

@@ -21,6 +21,7 @@ import { CleanupPolicy } from "../placement/cleanup-policy.ts";
 import { randomPartition } from "./frame-plan.ts";
 import { type ProduceHost, SessionProduce } from "./session-produce.ts";
 import { withoutSchemas } from "../schemas/topic-schemas.ts";
+import { ATTACHED } from "../../../kafka-client/test/fake-engine.ts";
 
 const [FIRST, RESENT] = [
   { id: "a", seq: 4 },
@@ -124,7 +125,7 @@ test("a delay becomes a header, and is rejected on Apache Kafka", async () => {
   await produce([], { writes });
   const header = { key: DELAY_HEADER, value: Buffer.from("1") };
   expect(send.mock.calls[0]![1].map(({ headers }) => headers)).toEqual([[header], []]);
-  Object.assign(engine, { isAttached: true });
+  Object.assign(engine, ATTACHED);
   expect(await produce([], { writes })).toMatchObject({ results: [{ problem: { status: 501 } }, storedIn(0)] });
 });
 

@@ -78,7 +78,7 @@ export class SessionProduce {
 
   produce(frame: ProduceFrame): void {
     const { engine, context } = this.#host;
-    if (engine.isReadOnly === true) throwProblem(readOnlyProblem(`producing to ${frame.topic}`));
+    if (engine.isReadOnly) throwProblem(readOnlyProblem(`producing to ${frame.topic}`));
     checkQuota(engine, null, "produce");
     if (this.#ids.size >= PRODUCE_LIMITS.frames)
       rejectBusy(`a connection may have ${PRODUCE_LIMITS.frames} produce frames in progress; wait for their responses`);

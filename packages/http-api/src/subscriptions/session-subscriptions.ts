@@ -177,7 +177,7 @@ export class SessionSubscriptions {
   }
 
   #subscribeGroup(frame: SubGroupFrame): void {
-    if (this.#host.engine.isReadOnly === true)
+    if (this.#host.engine.isReadOnly)
       throwProblem(readOnlyProblem("joining a consumer group", "subscribe without a group"));
     const caller = { principal: this.#connection.identity.principal, engine: this.#host.engine };
     const membership = this.#host.groups.take(caller, frame, this.#connection.id, this.#connection.resumed);

@@ -1,16 +1,19 @@
 import { errorCode } from "@vitrine/core";
-import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
+import type { CallOptions, CallResult } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { Admin } from "./admin.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 /** One broker whose requests end with these results, in order. */
 function scripted(results: CallResult<unknown>[]): Admin {
-  return new Admin({
-    call: async () => results.shift(),
-    brokers: () => [{ id: 1, fenced: false }],
-    topic: () => ({ partitions: [{ leader: 1 }] }),
-    onMetadata: (listener: () => void) => (queueMicrotask(listener), () => {}),
-  } as unknown as Engine);
+  return new Admin(
+    fakeEngine({
+      call: async () => results.shift(),
+      brokers: () => [{ id: 1, fenced: false }],
+      topic: () => ({ partitions: [{ leader: 1 }] }),
+      onMetadata: (listener: () => void) => (queueMicrotask(listener), () => {}),
+    }),
+  );
 }
 
 const response = (body: object): CallResult<unknown> => ({ ok: true, servedBy: 1, body });
@@ -35,17 +38,19 @@ test("a group that is not a classic one does not exist on brokers without Consum
 
 test.each([[[1]], [[1, 2]]])("the last of the brokers %j may take 5 s to respond", async (ids) => {
   const targets: unknown[] = [];
-  const admin = new Admin({
-    selfId: null,
-    controllerId: () => 1,
-    brokers: () => ids.map((id) => ({ id, fenced: false })),
-    call: async (_apiKey: number, _body: unknown, { to, timeoutMs }: CallOptions) => {
-      targets.push(to);
-      return timeoutMs < 5_000
-        ? { ok: false, reason: "timeout" }
-        : response({ results: [{ errorCode: 0, configs: [] }] });
-    },
-  } as unknown as Engine);
+  const admin = new Admin(
+    fakeEngine({
+      selfId: null,
+      controllerId: () => 1,
+      brokers: () => ids.map((id) => ({ id, fenced: false })),
+      call: async (_apiKey: number, _body: unknown, { to, timeoutMs }: CallOptions) => {
+        targets.push(to);
+        return timeoutMs < 5_000
+          ? { ok: false, reason: "timeout" }
+          : response({ results: [{ errorCode: 0, configs: [] }] });
+      },
+    }),
+  );
   expect(await admin.describeConfigs({ type: "topic", name: "t" })).toEqual([]);
   expect(targets).toEqual(ids.map((node) => ({ node })));
 });

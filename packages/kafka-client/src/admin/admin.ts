@@ -34,29 +34,33 @@ export class Admin extends GroupAdmin {
   /** Call it before planning a change from metadata, which may lack a change made through another process. */
   async reloadMetadata(names: readonly string[] | null = null): Promise<void> {
     const { engine } = this;
-    if ((await engine.reloadMetadata?.(names)) === false) {
-      const message =
-        engine.outage?.()?.reason ?? "the cluster's current metadata did not arrive in time; retry shortly";
+    if (!(await engine.reloadMetadata(names))) {
+      const message = engine.outage()?.reason ?? "the cluster's current metadata did not arrive in time; retry shortly";
       fail(failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true }));
     }
     // This broker describes configs, users and ACLs.
     const source = anyBroker(engine);
     if (source !== null && source !== "self" && source.node !== engine.controllerId())
-      await engine.awaitBroker?.(source.node);
+      await engine.membership?.awaitBroker(source.node);
   }
 
   /** Waits briefly until every broker has the committed changes. On Apache Kafka, only `topic` can be checked. */
   async awaitPropagation(topic?: topics.ExpectedTopic): Promise<void> {
     const { engine } = this;
-    if (engine.isAttached) return topic && topics.awaitOnAllBrokers(engine, topic);
-    await engine.reloadMetadata?.(null);
+    if (!engine.extensions.has("applied-metadata")) return topic && topics.awaitOnAllBrokers(engine, topic);
+    await engine.reloadMetadata(null);
     const brokers = engine.brokers().filter(({ fenced }) => !fenced);
-    await Promise.all(brokers.map(async ({ id }) => engine.awaitBroker?.(id)));
+    await Promise.all(brokers.map(async ({ id }) => engine.membership?.awaitBroker(id)));
+  }
+
+  /** Where metadata is cached, waits briefly until every broker lists a change, so that no refresh can undo it. */
+  async awaitCachedTopic(topic: topics.ExpectedTopic): Promise<void> {
+    if (this.engine.cache !== null) await topics.awaitOnAllBrokers(this.engine, topic);
   }
 
   /** Includes brokers that are down. Before Kafka 4.0, only the replicas of all topics reveal those. */
   async brokerCount(): Promise<number> {
-    await this.engine.loadTopics?.(null);
+    await this.engine.loadTopics(null);
     return this.engine.brokers().filter(({ cordoned }) => !cordoned).length;
   }
 

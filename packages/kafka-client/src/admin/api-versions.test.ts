@@ -1,15 +1,16 @@
 import { errorCode } from "@vitrine/core";
-import type { CallOptions, Engine } from "@vitrine/kafka-client/engine";
+import type { CallOptions } from "@vitrine/kafka-client/engine";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { apiVersions } from "./api-versions.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 function versionsFrom(result: object) {
   const call = async (_apiKey: number, _body: unknown, options: CallOptions) => {
     expect(options).toEqual({ to: { node: 7 }, timeoutMs: 1_234 });
     return result;
   };
-  return apiVersions({ call } as unknown as Engine, 7, 1_234);
+  return apiVersions(fakeEngine({ call }), 7, 1_234);
 }
 
 /** In key order. The two listeners differ in OffsetCommit, and only the peer listener has BrokerHeartbeat. */

@@ -197,7 +197,7 @@ export async function alterBrokerConfigs(
 ): Promise<boolean> {
   const alterations = [{ type: "broker", name: String(node), changes, errorPrefix }] as const;
   // A node does not forward a peer's request to the controller.
-  if (!engine.isAttached) return alterConfigs(engine, alterations, {}).then(() => true);
+  if (engine.connections === null) return alterConfigs(engine, alterations, {}).then(() => true);
   const request = alterRequest(alterations);
   // Apache Kafka accepts a broker's own configs only at that broker.
   const response = await engine.call(ApiKey.IncrementalAlterConfigs, request, { to: { node }, timeoutMs: ADMIN_MS });

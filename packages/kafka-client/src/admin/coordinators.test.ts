@@ -2,6 +2,7 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { describeAtCoordinators, listAtCoordinators, unavailableCoordinators } from "./coordinators.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 /** Broker 3 is down. */
 const engineWith = (leaders: readonly number[]) => ({
@@ -29,11 +30,11 @@ test("a client's first listing reports a coordinator that is down, although the 
 });
 
 test("a first listing during an outage is not reported as complete", async () => {
-  const engine = {
+  const engine = fakeEngine({
     brokers: () => [{ id: 1, fenced: true }],
     topic: () => undefined,
     loadTopics: async () => false,
-  } as unknown as Engine;
+  });
   expect((await listAtCoordinators(engine, "t", async () => [])).unavailable).toEqual([1]);
 });
 

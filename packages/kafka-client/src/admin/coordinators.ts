@@ -15,8 +15,7 @@ export async function listAtCoordinators<Entry>(
   topic: string,
   list: (node: NodeId) => Promise<readonly Entry[] | null>,
 ): Promise<{ readonly entries: Entry[]; readonly unavailable: readonly NodeId[] }> {
-  if ((await engine.loadTopics?.([topic])) === false)
-    return { entries: [], unavailable: engine.brokers().map(({ id }) => id) };
+  if (!(await engine.loadTopics([topic]))) return { entries: [], unavailable: engine.brokers().map(({ id }) => id) };
   const nodes = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
   const lists = await Promise.all(nodes.map(list));
   const failed = nodes.filter((_, index) => lists[index] === null);

@@ -3,6 +3,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { findGroup } from "./groups.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 /** The group is not a classic one, and ConsumerGroupDescribe fails with `error`. */
 function engineWith(error: ErrorName): Engine {
@@ -11,12 +12,12 @@ function engineWith(error: ErrorName): Engine {
     [ApiKey.DescribeGroups, { groups: [{ errorCode: errorCode("GROUP_ID_NOT_FOUND") }] }],
     [ApiKey.ConsumerGroupDescribe, { groups: [{ errorCode: errorCode(error), errorMessage: null }] }],
   ]);
-  return {
+  return fakeEngine({
     topic: () => undefined,
     broker: (id: number) => ({ id, fenced: false }),
     brokers: () => [{ id: 1, fenced: false }],
     call: async (apiKey: number) => ({ ok: true, body: bodies.get(apiKey), servedBy: 1 }),
-  } as unknown as Engine;
+  });
 }
 
 test("a consumer group that may not be described is reported as denied, not as missing", async () => {

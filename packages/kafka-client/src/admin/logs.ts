@@ -208,7 +208,7 @@ async function taggedListOffsets(
   tags: Pick<ListOffsetsRequest, "unknownTags"> = {},
 ) {
   // A Vitrine broker reads its disk for these, and writes must not wait behind them on the connection.
-  const longPoll = !engine.isAttached;
+  const longPoll = engine.connections === null;
   const byLeader = Map.groupBy(partitions, ({ partitionIndex }) => topic.partitions[partitionIndex]?.leader ?? -1);
   const results = Array.from(byLeader, async ([node, led]) => {
     const topics = [{ name: topic.name, partitions: led.map((row) => ({ ...row, currentLeaderEpoch: -1 })) }];

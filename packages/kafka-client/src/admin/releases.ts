@@ -61,7 +61,7 @@ async function readReports(
   engine: Engine,
 ): Promise<{ level: number; members: ProcessRelease[]; rejected: ProcessRelease[] } | null> {
   const first = await reportOfAnyBroker(engine);
-  if (first === null && engine.isAttached && !(await isVitrine(engine))) return null;
+  if (first === null && !engine.extensions.has("releases") && !(await isVitrine(engine))) return null;
   const query = async (node: NodeId) => {
     const options = { to: { node }, timeoutMs: NODE_TIMEOUT_MS };
     const result = engine.broker(node)?.fenced ? null : await engine.call(ApiKey.DescribeCluster, request(), options);
@@ -69,7 +69,7 @@ async function readReports(
   };
   const nodes = await Promise.all(engine.brokers().map(({ id }) => query(id)));
   // A client cannot reach dedicated controllers.
-  const voters = engine.isAttached ? [] : (nodes.find(({ report }) => report)?.report?.voters ?? []);
+  const voters = engine.connections !== null ? [] : (nodes.find(({ report }) => report)?.report?.voters ?? []);
   nodes.push(...(await Promise.all(voters.filter((id) => engine.broker(id) === undefined).map(query))));
   const reports = [first, ...nodes.map(({ report }) => report)].filter((report) => report !== null);
   const members = [

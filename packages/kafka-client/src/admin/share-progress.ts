@@ -76,7 +76,7 @@ function tagOf(engine: Engine, of: SharePartition, outer: Row | undefined, row: 
   const code = outer?.errorCode || row?.errorCode;
   const tag = row && code === 0 ? tagJson(row, QUEUE_TAG) : null;
   if (tag !== null) return tag;
-  engine.refreshMetadata?.([of.topic.name], "retry");
+  engine.refreshMetadata([of.topic.name], "retry");
   const error = code ? errorFromCode(code).name : "LEADER_NOT_AVAILABLE";
   return fail(failureOf(error, `the state of ${labelOf(of)} is unavailable: ${error}`));
 }

@@ -133,7 +133,7 @@ export async function createTopicIfMissing(engine: Engine, spec: TopicSpec, opti
 }
 
 export async function ensureTopic(engine: Engine, spec: TopicSpec): Promise<TopicInfo> {
-  await engine.loadTopics?.([spec.name]);
+  await engine.loadTopics([spec.name]);
   const known = engine.topic(spec.name);
   if (known !== undefined) return known;
   await createTopic(engine, spec, {});
@@ -196,7 +196,7 @@ function deleteRequest(
 export async function deleteTopic(engine: Engine, name: string, options: DeleteTopicOptions): Promise<boolean> {
   const topics = [{ name, topicId: ZERO_UUID }];
   const request = deleteRequest({ topics, topicNames: [name] }, options);
-  await engine.loadTopics?.([name]);
+  await engine.loadTopics([name]);
   const known = engine.topic(name);
   const attempts = new Attempts();
   const response = await controllerCall(engine, ApiKey.DeleteTopics, request, (body) => body.responses[0], attempts);

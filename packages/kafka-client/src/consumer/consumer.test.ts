@@ -1,13 +1,13 @@
 /** Timing that a real cluster cannot reproduce on demand. Everything else is in `e2e/tests/clients/contract/`. */
-import type { Engine } from "@vitrine/kafka-client/engine";
 import { afterEach, expect, test, vi } from "vitest";
 import { Consumer } from "./consumer.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 const PARTITION = { topic: "t", partition: 0 };
 
 function consumerOf(call: () => Promise<unknown>): Consumer {
   const topic = { name: "t", topicId: "first", partitions: [{ partition: 0, leader: 1, leaderEpoch: 0 }] };
-  const consumer = new Consumer({ topic: () => topic, onMetadata: () => () => {}, call } as unknown as Engine);
+  const consumer = new Consumer(fakeEngine({ topic: () => topic, onMetadata: () => () => {}, call }));
   consumer.assign([PARTITION]);
   consumer.seek(PARTITION, 0);
   return consumer;

@@ -106,7 +106,7 @@ export class Fetcher {
       if (due.length === 0) continue;
       if (leader === -1) {
         for (const state of due) this.#state.apply(state, { type: "error", error: "LEADER_NOT_AVAILABLE" }, nowMs);
-        this.#engine.refreshMetadata?.([...new Set(due.map(({ topic }) => topic))], "retry");
+        this.#engine.refreshMetadata([...new Set(due.map(({ topic }) => topic))], "retry");
         continue;
       }
       const unknown = due.filter(({ step }) => step.kind !== "fetch");

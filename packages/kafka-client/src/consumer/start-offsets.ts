@@ -95,7 +95,7 @@ export class StartOffsets {
 
   async #recordEnds(name: string): Promise<void> {
     // In an outage the topic may exist, and must not be read from its start like a new one.
-    if ((await this.#engine.loadTopics?.([name])) === false) return;
+    if (!(await this.#engine.loadTopics([name]))) return;
     const topic = this.#engine.topic(name);
     if (topic === undefined) {
       this.#first.note(name, NO_TOPIC);

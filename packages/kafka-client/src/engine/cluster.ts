@@ -1,6 +1,5 @@
 /** The unscoped handle on a cluster. Only wiring code holds it; everything else gets an engine bound to one caller. */
 import {
-  type Action,
   type ActionChange,
   type ActionType,
   type Actor,
@@ -12,6 +11,7 @@ import {
   type Uuid,
 } from "@vitrine/core";
 import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
+import type { AuditLog, Connections } from "./capabilities.ts";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
 import type { RecordedByTopic, RecordedDiscards, RecordedLosses } from "./losses.ts";
 import type { TopicInfo } from "./metadata.ts";
@@ -51,12 +51,17 @@ export function actingFor(engine: SharedEngine, actor: Actor | undefined): Engin
   return actor === undefined ? engine : new BoundEngine(engine, { principal: NODE_PRINCIPAL, actor });
 }
 
-/** `Required` makes it a compile error to leave out a new optional member. The omitted ones serve only live feeds. */
-class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpoch" | "wasHidden" | "recordContact">> {
+/**
+ * The engine that reads settings which apply to a caller who may not read them, such as a topic's schema. That is the
+ * server's own, unless the brokers require a login: they may accept only the caller's.
+ */
+export function settingsEngine(cluster: Cluster, callers: Engine): Engine {
+  return callers.connections === null ? cluster.internal : callers;
+}
+
+class BoundEngine implements Engine {
   readonly selfId: NodeId | null;
-  readonly isAttached?: true;
   readonly isReadOnly: boolean;
-  readonly hasOwnLogin: boolean;
   readonly #shared: SharedEngine;
   readonly #caller: Caller;
 
@@ -64,9 +69,12 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     this.#shared = shared;
     this.#caller = caller;
     this.selfId = shared.selfId;
-    this.isReadOnly = shared.isReadOnly === true;
-    this.hasOwnLogin = caller.principal.loginId !== undefined;
-    if (shared.isAttached) this.isAttached = true;
+    this.isReadOnly = shared.isReadOnly;
+  }
+
+  get connections(): Connections | null {
+    const { connections } = this.#shared;
+    return connections && { ...connections, hasOwnLogin: this.#caller.principal.loginId !== undefined };
   }
 
   get visibility(): Visibility | undefined {
@@ -96,15 +104,16 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     return this.visibility === undefined ? all : [...all].filter((topic) => this.#ifVisible(topic));
   }
 
-  actions(): readonly Action[] {
+  get auditLog(): AuditLog | null {
+    const { auditLog } = this.#shared;
     const { visibility } = this;
-    const all = this.#shared.actions();
-    return visibility === undefined ? all : visibleActions(visibility, principalText(this.#caller.principal), all);
+    if (auditLog === null || visibility === undefined) return auditLog;
+    return { entries: () => visibleActions(visibility, principalText(this.#caller.principal), auditLog.entries()) };
   }
 
-  get history(): ClusterHistory | undefined {
+  get history(): ClusterHistory | null {
     const { history } = this.#shared;
-    if (history === undefined || this.visibility === undefined) return history;
+    if (history === null || this.visibility === undefined) return history;
     const bound = (past: PastCluster | null) => past && { ...past, engine: new BoundEngine(past.engine, this.#caller) };
     return {
       first: () => history.first(),
@@ -120,22 +129,18 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     };
   }
 
-  removedBrokers() {
-    return this.#shared.removedBrokers?.() ?? [];
-  }
-
-  get losses(): RecordedLosses | undefined {
+  get losses(): RecordedLosses | null {
     return this.#ofVisibleTopics(this.#shared.losses);
   }
 
-  get discards(): RecordedDiscards | undefined {
+  get discards(): RecordedDiscards | null {
     return this.#ofVisibleTopics(this.#shared.discards);
   }
 
   #ofVisibleTopics<Entry extends { readonly topic: string }>(
-    recorded: RecordedByTopic<Entry> | undefined,
-  ): RecordedByTopic<Entry> | undefined {
-    if (recorded === undefined || this.visibility === undefined) return recorded;
+    recorded: RecordedByTopic<Entry> | null,
+  ): RecordedByTopic<Entry> | null {
+    if (recorded === null || this.visibility === undefined) return recorded;
     return {
       list: () => recorded.list().filter(({ topic }) => this.visibility?.canSee("topic", topic) !== false),
       dismissalRequest: (topicId) => recorded.dismissalRequest(topicId),
@@ -147,6 +152,22 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   // The remaining members are the same for every caller.
+
+  get kind() {
+    return this.#shared.kind;
+  }
+
+  get extensions() {
+    return this.#shared.extensions;
+  }
+
+  get membership() {
+    return this.#shared.membership;
+  }
+
+  get cache() {
+    return this.#shared.cache;
+  }
 
   get clusterId() {
     return this.#shared.clusterId;
@@ -161,7 +182,7 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   outage() {
-    return this.#shared.outage?.() ?? null;
+    return this.#shared.outage();
   }
 
   controllerId() {
@@ -173,11 +194,11 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   isQuorumUnknown() {
-    return this.#shared.isQuorumUnknown?.() ?? false;
+    return this.#shared.isQuorumUnknown();
   }
 
   hasCaughtUp() {
-    return this.#shared.hasCaughtUp?.() ?? true;
+    return this.#shared.hasCaughtUp();
   }
 
   metadataPosition() {
@@ -189,23 +210,15 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
   }
 
   refreshMetadata(topics: readonly string[] | null, attempt: "first" | "retry") {
-    this.#shared.refreshMetadata?.(topics, attempt);
+    this.#shared.refreshMetadata(topics, attempt);
   }
 
-  closeConnection(node: NodeId, name: string) {
-    this.#shared.closeConnection?.(node, name);
+  reloadMetadata(topics: readonly string[] | null) {
+    return this.#shared.reloadMetadata(topics);
   }
 
-  async awaitBroker(node: NodeId) {
-    await this.#shared.awaitBroker?.(node);
-  }
-
-  async reloadMetadata(topics: readonly string[] | null) {
-    return (await this.#shared.reloadMetadata?.(topics)) ?? true;
-  }
-
-  async loadTopics(names: readonly string[] | null) {
-    return (await this.#shared.loadTopics?.(names)) ?? true;
+  loadTopics(names: readonly string[] | null) {
+    return this.#shared.loadTopics(names);
   }
 
   clusterSetting(name: string) {

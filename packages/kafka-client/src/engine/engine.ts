@@ -11,13 +11,14 @@
  *
  * There are two implementations. `broker/embedded-engine` runs inside a Vitrine node, reads its metadata image, and
  * passes requests to its own broker without encoding them. `kafka-client/network-engine` is an ordinary Kafka client.
- * The optional members are those that only one of them can provide.
+ * Every method works in both. What only one of them can provide is a capability: see `Capabilities`.
  *
  * An engine is bound to one caller. A route gets the engine of its request's user, so the broker authorizes each call
  * as that user, and a route cannot forget to.
  */
-import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
+import type { ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
+import type { AuditLog, Connections, Extension, Membership, MetadataCache } from "./capabilities.ts";
 import type { HistoryPoint, ClusterStep, QuorumLoss } from "./history.ts";
 import type { RecordedDiscards, RecordedLosses } from "./losses.ts";
 import type { BrokerInfo, TopicInfo } from "./metadata.ts";
@@ -42,7 +43,7 @@ export interface CallOptions {
   readonly timeoutMs: number;
   /** For long polls: uses a separate connection, so that no other request waits behind it. */
   readonly longPoll?: boolean;
-  /** For an attached cluster: uses the connection of this name, which stays open until `closeConnection`. */
+  /** For an attached cluster: uses the connection of this name, which stays open until `Connections.close`. */
   readonly connection?: string;
   /** The API version, for a field that the newest one lacks. */
   readonly version?: number;
@@ -88,88 +89,81 @@ export interface Outage {
   readonly reason: string;
 }
 
-export interface Engine {
-  /** This process's broker id, or null in the gateway. */
-  readonly selfId: NodeId | null;
+/** What this process knows about the cluster. Only `reloadMetadata` and `loadTopics` wait. */
+interface EngineMetadata {
   /** Empty until an attached cluster has responded for the first time. */
   readonly clusterId: string;
-  /** The cluster is an attached Apache Kafka, so features that need Vitrine's brokers are rejected. */
-  readonly isAttached?: true;
-  /** Requests reach the attached cluster with the caller's own credentials, not the configured user's. */
-  readonly hasOwnLogin?: boolean;
-  /** `call` sends only requests that change nothing; any other request fails as "unserved". */
-  readonly isReadOnly?: boolean;
-  /**
-   * What the caller may see; undefined if it sees everything. The engine's own members already apply it. Code that
-   * serves cached state from another source must apply it too. It changes with the caller's permissions.
-   */
-  readonly visibility?: Visibility | undefined;
   topic(name: string): TopicInfo | undefined;
   topicById(id: Uuid): TopicInfo | undefined;
   topics(): Iterable<TopicInfo>;
-  /**
-   * Whether a topic disappeared only because ACLs hide it, or once hid it, from the configured user. Absent if the
-   * cluster has no ACLs.
-   */
-  wasHidden?(topicId: Uuid): boolean;
   broker(id: NodeId): BrokerInfo | undefined;
   brokers(): readonly BrokerInfo[];
-  /** Returns null if a broker responds. Absent if the engine does not track outages. */
-  outage?(): Outage | null;
+  /** A dynamic cluster-wide config; null if it is not set. */
+  clusterSetting(name: string): string | null;
   /** -1 while none is known, and always for a client's engine, which does not watch the controllers. */
   controllerId(): NodeId;
-  /**
-   * The epoch in which that controller was elected. After an election, `metadataPosition` has an older epoch until the
-   * new controller's first record is applied. Absent if the two are always equal.
-   */
-  controllerEpoch?(): number;
   /** False while a majority of the controllers is unreachable, as far as this node can tell. */
   hasQuorum(): boolean;
   /** An attached cluster responds too slowly to tell. `hasQuorum` is then false only if no broker can be reached. */
-  isQuorumUnknown?(): boolean;
-  /**
-   * False from process start until the metadata is complete; until then, a missing topic or broker may still exist.
-   * Absent if the metadata is always complete.
-   */
-  hasCaughtUp?(): boolean;
+  isQuorumUnknown(): boolean;
+  /** Null if a broker responds, and always in the embedded engine. */
+  outage(): Outage | null;
+  /** Milliseconds since this node's last contact with each broker. */
+  ages(): ReadonlyMap<NodeId, number>;
+  /** False while a starting node replays the metadata log; until then, a missing topic or broker may still exist. */
+  hasCaughtUp(): boolean;
   metadataPosition(): MetadataPosition;
-  /** Earlier cluster states; absent if they are not stored. */
-  readonly history?: ClusterHistory | undefined;
-  /** Absent if the cluster does not record them, or is reached through the Kafka protocol. */
-  readonly losses?: RecordedLosses | undefined;
-  /** Absent on other clusters than Vitrine's. */
-  readonly discards?: RecordedDiscards | undefined;
-  /** Vitrine only: the brokers that were drained and unregistered. */
-  removedBrokers?(): NodeId[];
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
   /**
    * Requests an early refresh of these topics, or with null of all tracked topics. Retries back off. The engine
-   * detects errors in responses and failed connections itself. Absent if the cluster pushes its metadata.
+   * detects errors in responses and failed connections itself. It does nothing where metadata is pushed.
    */
-  refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
+  refreshMetadata(topics: readonly string[] | null, attempt: "first" | "retry"): void;
   /**
    * Resolves after a refresh of these topics, or with null of all topics, that began after this call. It includes their
    * configs. Where metadata is pushed, it waits for all that the controller has committed. False if that fails.
    */
-  reloadMetadata?(topics: readonly string[] | null): Promise<boolean>;
-  /** Waits briefly until a broker has this process's metadata. Absent if brokers do not report what they have. */
-  awaitBroker?(node: NodeId): Promise<void>;
+  reloadMetadata(topics: readonly string[] | null): Promise<boolean>;
   /**
    * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
    * a topic does not exist. With null, `topics()` lists all topics from then on, until it is unused for five minutes.
-   * Resolves at once for tracked topics; false if a client reaches no broker. Absent if all topics are tracked.
+   * Resolves at once for tracked topics, as all are in the embedded engine; false if a client reaches no broker.
    */
-  loadTopics?(names: readonly string[] | null): Promise<boolean>;
-  /** The audit log, oldest entry first. */
-  actions(): readonly Action[];
+  loadTopics(names: readonly string[] | null): Promise<boolean>;
+}
+
+/** What only some engines provide. Code asks for the capability that it needs, never for the kind of cluster. */
+interface Capabilities {
+  /** Empty over the network, even for Vitrine's brokers, because that engine relies only on the standard protocol. */
+  readonly extensions: ReadonlySet<Extension>;
+  /** Earlier cluster states. */
+  readonly history: ClusterHistory | null;
+  readonly losses: RecordedLosses | null;
+  readonly discards: RecordedDiscards | null;
+  readonly auditLog: AuditLog | null;
+  readonly membership: Membership | null;
+  readonly cache: MetadataCache | null;
+  readonly connections: Connections | null;
+}
+
+export interface Engine extends EngineMetadata, Capabilities {
+  /** For reporting. An attached cluster may be Apache Kafka or Vitrine. To decide what to do, ask for a capability. */
+  readonly kind: "embedded" | "attached";
+  /** This process's broker id, or null in the gateway. */
+  readonly selfId: NodeId | null;
+  /** `call` sends only requests that change nothing; any other request fails as "unserved". */
+  readonly isReadOnly: boolean;
+  /**
+   * What the caller may see; undefined if it sees everything. The engine's own members already apply it. Code that
+   * serves cached state from another source must apply it too. It changes with the caller's permissions.
+   */
+  readonly visibility: Visibility | undefined;
   /**
    * Adds an audit log entry for an action on records, groups or processes, which the controller does not see. Delivery
    * is retried for a limited time; after that, the entry goes to the process's log.
    */
   noteAction(action: ActionType, changes: readonly ActionChange[]): void;
-  /** A dynamic cluster-wide config; null if it is not set. */
-  clusterSetting(name: string): string | null;
   /** The client quota that the caller's HTTP producers or consumers share; null if there is none. */
   quota(of: "produce" | "fetch"): QuotaState | null;
   /**
@@ -180,12 +174,6 @@ export interface Engine {
   call<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>, options: CallOptions): Promise<CallResult<ResponseOf<K>>>;
   /** The same, for callers that specify the response type themselves. */
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>>;
-  /** Closes a connection that `CallOptions.connection` named. Absent if the engine ignores that option. */
-  closeConnection?(node: NodeId, name: string): void;
-  /** Milliseconds since this node's last contact with each broker. */
-  ages(): ReadonlyMap<NodeId, number>;
-  /** Records activity from a broker on a connection that the engine does not own. */
-  recordContact?(node: NodeId): void;
 }
 
 /** The metadata at one point in time. It sends no requests, and serves DescribeConfigs locally. */

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
-import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
+import type { CallOptions, CallResult } from "@vitrine/kafka-client/engine";
 import { writeAssignment } from "@vitrine/kafka-client/group-member";
 import {
   ApiKey,
@@ -15,6 +15,7 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { MemberDriver } from "./member-driver.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 const TOPIC_ID = "orders-id" as Uuid;
 const SETTINGS = {
@@ -37,7 +38,7 @@ class Coordinator {
   /** Also the member epoch. */
   generation = 0;
 
-  readonly engine = {
+  readonly engine = fakeEngine({
     selfId: null,
     brokers: () => [{ id: 1, fenced: false, rack: null }],
     topic: () => ({ topicId: TOPIC_ID, partitions: [{ partition: 0, replicas: [1] }] }),
@@ -47,7 +48,7 @@ class Coordinator {
       servedBy: 1,
       body: await this.#respond(apiKey, body),
     }),
-  } as unknown as Engine;
+  });
 
   async #respond(apiKey: number, body: unknown): Promise<unknown> {
     switch (apiKey) {
@@ -151,7 +152,7 @@ test("GM18 a join is abandoned when its coordinator is fenced, but not while it 
   const joining = Promise.withResolvers<AbortSignal>();
   const assigned = Promise.withResolvers<void>();
   let isFenced = false;
-  const engine = {
+  const engine = fakeEngine({
     ...healthy,
     broker: () => ({ fenced: isFenced }),
     onMetadata: (listener: () => void) => (listeners.add(listener), () => listeners.delete(listener)),
@@ -161,7 +162,7 @@ test("GM18 a join is abandoned when its coordinator is fenced, but not while it 
       await once(options.signal!, "abort");
       return { ok: false, reason: "timeout" };
     },
-  } as unknown as Engine;
+  });
   const hooks = { assigned: () => assigned.resolve(), revoke() {}, lost() {}, ended() {} };
   const driver = new MemberDriver(engine, SETTINGS, hooks);
   driver.start();

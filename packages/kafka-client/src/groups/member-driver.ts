@@ -230,7 +230,7 @@ export class MemberDriver {
         this.#hooks.lost(effect.partitions, effect.reason);
         return;
       case "refreshMetadata":
-        this.#engine.refreshMetadata?.(this.member.topics, "first");
+        this.#engine.refreshMetadata(this.member.topics, "first");
         return;
       case "ended":
         this.#stopMetadata();
@@ -263,7 +263,7 @@ export class MemberDriver {
     fencing?.stop();
     if (!result.ok) return this.#step({ type: "failed", call, isUnsupported: result.reason === "unserved" });
     const response = { kind: message.kind, body: result.body } as MemberResponse;
-    await this.#engine.loadTopics?.(this.#topicsNeededFor(response));
+    await this.#engine.loadTopics(this.#topicsNeededFor(response));
     this.#step({ type: "response", call, response });
   }
 

@@ -14,9 +14,9 @@ export async function hiddenTopic(engine: Engine, name: string): Promise<Failure
   return (await requestTopicError(engine, name)) === "TOPIC_AUTHORIZATION_FAILED" ? topicDenied(engine, name) : null;
 }
 
-/** Asks an attached cluster about a topic, bypassing the cache. Null if it is not attached or does not respond. */
+/** Asks a broker about a topic, bypassing the cache. Null if there is no cache or no response. */
 export async function requestTopicError(engine: Engine, name: string): Promise<ErrorName | null> {
-  if (engine.isAttached !== true) return null;
+  if (engine.cache === null) return null;
   const topics = [newMetadataRequestMetadataRequestTopic({ name })];
   const request = newMetadataRequest({ topics, allowAutoTopicCreation: false });
   const response = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: REQUEST_TIMEOUT_MS });
@@ -37,6 +37,6 @@ export function informativeMessage(error: ErrorName, message: string | null): st
 }
 
 /** The subject of an authorization error's message. */
-export function userOf({ isAttached, hasOwnLogin }: Pick<Engine, "isAttached" | "hasOwnLogin">): string {
-  return isAttached && hasOwnLogin !== true ? "this server's Kafka user" : "this user";
+export function userOf({ connections }: Pick<Engine, "connections">): string {
+  return connections?.hasOwnLogin === false ? "this server's Kafka user" : "this user";
 }

@@ -29,8 +29,8 @@ export function untilMetadata(
   const stop = engine.onMetadata(() => {
     if (holds()) finish(true);
   });
-  engine.refreshMetadata?.(topics, "first");
+  engine.refreshMetadata(topics, "first");
   const refresher =
-    engine.refreshMetadata && setInterval(() => engine.refreshMetadata?.(topics, "retry"), REFRESH_INTERVAL_MS);
+    engine.cache === null ? undefined : setInterval(() => engine.refreshMetadata(topics, "retry"), REFRESH_INTERVAL_MS);
   return promise;
 }

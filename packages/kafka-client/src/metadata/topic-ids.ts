@@ -28,7 +28,7 @@ export async function isAnyRecreated(engine: Engine, node: NodeId, topics: reado
 export async function confirmTopicIds(engine: Engine, node: NodeId, names: readonly string[]): Promise<void> {
   const topics = names.flatMap((name) => engine.topic(name) ?? []).filter((topic) => storableTopicId(topic) !== null);
   if (topics.length === 0 || !(await isAnyRecreated(engine, node, topics))) return;
-  if ((await engine.reloadMetadata?.(names)) === false)
+  if (!(await engine.reloadMetadata(names)))
     fail(
       failureOf("BROKER_NOT_AVAILABLE", "no broker returned the metadata of a recreated topic; retry shortly", {
         retriable: true,

@@ -16,10 +16,8 @@ export async function findTopic(engine: Engine, name: string): Promise<TopicInfo
   checkName(name);
   const known = engine.topic(name);
   if (known !== undefined) return known;
-  if ((await engine.loadTopics?.([name])) === false)
-    fail(
-      failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding", { retriable: true }),
-    );
+  if (!(await engine.loadTopics([name])))
+    fail(failureOf("BROKER_NOT_AVAILABLE", engine.outage()?.reason ?? "no broker is responding", { retriable: true }));
   const hasMetadata = () => engine.brokers().length > 0;
   if (!(await untilMetadata(engine, hasMetadata, performance.now() + FIRST_METADATA_MS)))
     fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not received metadata from any broker yet; retry shortly"));
@@ -73,7 +71,7 @@ async function findUncachedTopic(engine: Engine, name: string): Promise<TopicInf
   const error = await requestTopicError(engine, name);
   if (error === "TOPIC_AUTHORIZATION_FAILED") fail(topicDenied(engine, name));
   // After slow refreshes, an attached engine delays the next one for longer than a lookup waits.
-  if (error === "NONE") await engine.reloadMetadata?.([name]);
+  if (error === "NONE") await engine.reloadMetadata([name]);
   return engine.topic(name) ?? unknownTopic(engine, name);
 }
 

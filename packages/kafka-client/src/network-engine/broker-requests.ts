@@ -35,7 +35,7 @@ export class BrokerRequests {
     if (!serves.ok) return { ok: false, reason: serves.reason === "refused" ? "refused" : "not-sent" };
     const apiVersion = options.version ?? versions.newest(serves.versions, apiKey);
     if (apiVersion === null || !isServed(serves.versions, apiKey, apiVersion)) return { ok: false, reason: "unserved" };
-    if (engine.isReadOnly === true) {
+    if (engine.isReadOnly) {
       if (!isRead(apiKey, apiVersion, body)) return { ok: false, reason: "unserved" };
       const isLookup = apiKey === ApiKey.FindCoordinator;
       const missing = isLookup ? await missingCoordinators(engine, body as FindCoordinatorRequest) : null;

@@ -3,7 +3,6 @@
  * nothing on the brokers and relies only on the standard protocol.
  */
 import {
-  type Action,
   type ActionChange,
   type ActionType,
   CLUSTER_COLOUR,
@@ -44,8 +43,6 @@ import { MetadataRefresher, type TimedResponse } from "./metadata-refresher.ts";
 import { ServedVersions } from "./served-versions.ts";
 
 export interface KafkaEngine extends Engine {
-  outage(): Outage | null;
-  loadTopics(names: readonly string[] | null): Promise<boolean>;
   /** Resolves when the first metadata has arrived. */
   readonly attached: Promise<void>;
   /** Closes all connections. */
@@ -88,7 +85,19 @@ export function closedKafkaEngine(options: KafkaEngineOptions, reason: string): 
 
 class AttachedEngine implements KafkaEngine {
   readonly selfId = null;
-  readonly isAttached = true;
+  readonly kind = "attached";
+  readonly visibility = undefined;
+  readonly extensions: Engine["extensions"] = new Set();
+  readonly history = null;
+  readonly losses = null;
+  readonly discards = null;
+  readonly auditLog = null;
+  readonly membership = null;
+  readonly cache = { wasHidden: (topicId: Uuid) => this.#metadata.hidden.has(topicId) };
+  readonly connections = {
+    hasOwnLogin: false,
+    close: (node: NodeId, name: string) => this.#network.closeConnection(node, `named:${name}`),
+  };
   readonly isReadOnly: boolean;
   readonly #options: KafkaEngineOptions;
   readonly #errors: ContainedErrors;
@@ -188,10 +197,6 @@ class AttachedEngine implements KafkaEngine {
     return this.#metadata.topics();
   }
 
-  wasHidden(topicId: Uuid): boolean {
-    return this.#metadata.hidden.has(topicId);
-  }
-
   broker(id: NodeId): BrokerInfo | undefined {
     return this.#metadata.cache.brokers.get(id);
   }
@@ -212,6 +217,10 @@ class AttachedEngine implements KafkaEngine {
 
   isQuorumUnknown(): boolean {
     return this.#options.tracksCluster === true && this.#metadata.controller.state() === "unknown";
+  }
+
+  hasCaughtUp(): boolean {
+    return true;
   }
 
   /** Clients cannot see the metadata log offset, so this counts the changes seen since attaching. */
@@ -235,11 +244,6 @@ class AttachedEngine implements KafkaEngine {
   async loadTopics(names: readonly string[] | null): Promise<boolean> {
     await this.#metadata.load(names);
     return this.#options.tracksCluster === true || this.#outageSinceMs === null;
-  }
-
-  /** Apache Kafka has no audit log that clients can read. */
-  actions(): readonly Action[] {
-    return [];
   }
 
   noteAction(action: ActionType, changes: readonly ActionChange[], caller?: Caller): void {
@@ -283,10 +287,6 @@ class AttachedEngine implements KafkaEngine {
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
-  }
-
-  closeConnection(node: NodeId, name: string): void {
-    this.#network.closeConnection(node, `named:${name}`);
   }
 
   close(): void {

@@ -65,7 +65,7 @@ export interface BatchIdentity {
 /** The part of an engine that does no I/O. */
 export type ClusterMetadata = Pick<
   Engine,
-  "topic" | "topicById" | "broker" | "hasQuorum" | "outage" | "ages" | "selfId" | "isAttached" | "hasOwnLogin"
+  "topic" | "topicById" | "broker" | "hasQuorum" | "outage" | "ages" | "selfId" | "connections"
 >;
 
 const RECORD_ERRORS: ReadonlySet<string> = new Set([

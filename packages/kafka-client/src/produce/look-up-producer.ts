@@ -34,7 +34,7 @@ export async function lookUpProducer(
   const attempt = async (): Promise<ProducerLookup | null> => {
     const node = engine.topicById(topic.topicId)?.partitions[partition]?.leader ?? -1;
     const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, deadline - runningMs()));
-    if (node < 0) engine.refreshMetadata?.([topic.name], "retry");
+    if (node < 0) engine.refreshMetadata([topic.name], "retry");
     if (node < 0 || timeoutMs <= 0) return null;
     const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
     const row = result.ok ? result.body.topics[0]?.partitions[0] : undefined;

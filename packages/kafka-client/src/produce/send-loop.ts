@@ -50,7 +50,7 @@ export class SendLoop {
     const nowMs = runningMs();
     const { requests, wakeAtMs, leaderless } = sender.poll(nowMs, concurrentCalls());
     if (wakeAtMs !== Infinity) this.#timer = setTimeout(() => this.#poll(), Math.ceil(wakeAtMs - nowMs));
-    if (leaderless.length > 0) engine.refreshMetadata?.(leaderless, "retry");
+    if (leaderless.length > 0) engine.refreshMetadata(leaderless, "retry");
     if (sender.isIdle) this.#stopWatching();
     else this.#unsubscribe ??= engine.onMetadata(() => this.#onMetadata());
     // One call for all requests, so that they need only one AddPartitionsToTxn.

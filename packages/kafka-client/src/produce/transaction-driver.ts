@@ -91,7 +91,7 @@ export class TransactionDriver {
     this.state.isStarted = true;
     try {
       // Vitrine's group coordinator adds its partition itself, but Kafka's does so only with transaction version 2.
-      if (this.#engine.isAttached === true) await this.#addOffsets(group.groupId);
+      if (!this.#engine.extensions.has("implicit-offsets-partition")) await this.#addOffsets(group.groupId);
       await this.#commitOffsets(offsets, group);
     } catch (error) {
       this.state.onFailure(failureIn(error));

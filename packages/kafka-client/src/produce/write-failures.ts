@@ -11,7 +11,7 @@ const SILENT_MS = 1_500;
 
 /** Describes a partition's state, for the end of an error message. */
 export function partitionState(cluster: ClusterMetadata, topic: string, partition: number): string {
-  const outage = cluster.outage?.() ?? null;
+  const outage = cluster.outage();
   // During an outage, the cached leaders are stale.
   if (outage !== null) return outage.reason;
   const info = cluster.topic(topic)?.partitions[partition];

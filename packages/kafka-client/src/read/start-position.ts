@@ -133,7 +133,7 @@ async function listWithRetries(
     }
     pending = partitions.filter((partition) => !offsets.has(partition));
     if (pending.length === 0) break;
-    engine.refreshMetadata?.([topic.name], "retry");
+    engine.refreshMetadata([topic.name], "retry");
     await sleep(Math.min(RETRY_MS, endMs - runningMs()), undefined, engine);
   }
   return offsets;

@@ -8,16 +8,17 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { controllerCall } from "./admin-call.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 /** A controller whose requests end with these results, in order. */
 function scripted(...results: readonly CallResult<unknown>[]): Engine {
   const left = [...results];
-  return {
+  return fakeEngine({
     call: () => Promise.resolve(left.shift()),
     onMetadata: () => () => {},
     hasQuorum: () => true,
     controllerId: () => 1,
-  } as unknown as Engine;
+  });
 }
 
 function response(error: ErrorName, partitionError: ErrorName = "NONE"): CallResult<unknown> {

@@ -68,7 +68,7 @@ function isUnsent(reason: CallFailure): boolean {
 
 function noController(engine: Engine, isResponseLost: boolean): Failure {
   const cause =
-    engine.outage?.()?.reason ??
+    engine.outage()?.reason ??
     (!engine.hasQuorum()
       ? "the controller quorum is lost; metadata cannot be changed until a majority of the controllers is available"
       : engine.controllerId() === -1
@@ -149,6 +149,6 @@ export async function brokerCall<K extends ApiKeyNumber>(
     target = { node: next.id };
   }
   return fail(
-    failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding", { retriable: true }),
+    failureOf("BROKER_NOT_AVAILABLE", engine.outage()?.reason ?? "no broker is responding", { retriable: true }),
   );
 }

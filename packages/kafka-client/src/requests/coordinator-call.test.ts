@@ -1,9 +1,10 @@
 /** Responses that a real cluster cannot produce on demand. */
 import { errorCode, type ErrorName } from "@vitrine/core";
-import type { CallOptions, Engine } from "@vitrine/kafka-client/engine";
+import type { CallOptions } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { committedOffsets, stableOffsets } from "../groups/fetch-offsets.ts";
+import { fakeEngine } from "../../test/fake-engine.ts";
 
 function start(partitionErrors: readonly ErrorName[] = []) {
   const cluster = { coordinator: 1, fenced: -1, unreachable: -1 };
@@ -11,7 +12,7 @@ function start(partitionErrors: readonly ErrorName[] = []) {
   const partitions = partitionErrors.map((error, partitionIndex) => {
     return { partitionIndex, errorCode: errorCode(error), committedOffset: -1 };
   });
-  const engine = {
+  const engine = fakeEngine({
     brokers: () => [1, 2].map((id) => ({ id, fenced: id === cluster.fenced })),
     onMetadata: () => () => {},
     async call(apiKey: number, _body: unknown, { to }: CallOptions) {
@@ -23,7 +24,7 @@ function start(partitionErrors: readonly ErrorName[] = []) {
       const error = node === cluster.coordinator ? "NONE" : "NOT_COORDINATOR";
       return { ok: true, body: { groups: [{ errorCode: errorCode(error), topics: [{ name: "t", partitions }] }] } };
     },
-  } as unknown as Engine;
+  });
   return { cluster, engine, sent };
 }
 

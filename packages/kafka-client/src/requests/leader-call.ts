@@ -34,7 +34,7 @@ export async function leaderCall<K extends ApiKeyNumber>(
     beforeAttempt?.();
     const node = leaderOf(engine, at);
     // Without a request there is no error response that would make the engine refresh.
-    if (node === -1) engine.refreshMetadata?.([at.topic], "retry");
+    if (node === -1) engine.refreshMetadata([at.topic], "retry");
     const result =
       node === -1
         ? ({ ok: false, reason: "not-sent" } as const)

@@ -79,12 +79,12 @@ test("requests that wait for a frozen controller delay neither heartbeats nor it
   const toLive = { to: { node: 1 }, timeoutMs: NEVER_MS };
   const join = engine.call(ApiKey.JoinGroup, newJoinGroupRequest(), { ...toLive, to: { node: 2 }, longPoll: true });
   void engine.call(ApiKey.TxnOffsetCommit, newTxnOffsetCommitRequest(), toLive);
-  engine.refreshMetadata!(null, "first");
+  engine.refreshMetadata(null, "first");
   await expect.poll(() => blocked, { timeout: 30_000 }).toContain(ApiKey.DescribeQuorum);
   expect(await engine.call(ApiKey.Heartbeat, newHeartbeatRequest(), toLive)).toMatchObject({ ok: true });
 
   list(live);
-  engine.refreshMetadata!(null, "first");
+  engine.refreshMetadata(null, "first");
   expect(await join).toMatchObject({ ok: false });
   await expect.poll(() => engine.brokers().map(({ id }) => id), { timeout: 30_000 }).toEqual([1]);
 }, 60_000);
@@ -105,6 +105,6 @@ test("a refresh whose metadata predates the last broker's death does not end the
   onTestFinished(() => engine.close());
 
   isDying = true;
-  while (!engine.brokers()[0]!.fenced) await engine.reloadMetadata!(null);
+  while (!engine.brokers()[0]!.fenced) await engine.reloadMetadata(null);
   expect(engine.outage()).toMatchObject({ reason: expect.stringContaining("no broker is reachable") });
 }, 60_000);

@@ -48,7 +48,7 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     nodes,
     degraded,
     hasQuorum: (tables.info("cluster").value as ClusterInfo | null)?.quorum.has !== false,
-    isStarting: engine.hasCaughtUp?.() === false,
+    isStarting: !engine.hasCaughtUp(),
     damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
     compactionHolds: tables.snapshot("compactions").flatMap((row) =>
       compactionColumns.get(row, "held_for").map((id) => ({
@@ -189,8 +189,8 @@ export function* groupFacts(
     const isAssignedByClient = fields.type === "classic" && fields.state === "Stable";
     yield {
       id,
-      // An attached cluster also omits the topics that the gateway may not describe.
-      missingTopics: engine.isAttached ? [] : subscribed.filter((name) => engine.topic(name) === undefined),
+      // A cache also omits the topics that the gateway may not describe.
+      missingTopics: engine.cache !== null ? [] : subscribed.filter((name) => engine.topic(name) === undefined),
       membership: {
         generation: fields.generation,
         topics: members.length > 0 ? subscribed : fields.last_topics,

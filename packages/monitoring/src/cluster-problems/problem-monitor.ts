@@ -233,7 +233,8 @@ export class ProblemMonitor implements ProblemSource {
     this.#savedMs = performance.now();
     const saved = this.#stateFile?.read(this.#live.clusterId);
     const mayHaveMissedGroups = !saved && this.#live.engine.topic("__consumer_offsets") !== undefined;
-    this.#groups.newGroupsFromMs = Date.now() + (mayHaveMissedGroups || this.#live.engine.isAttached ? LISTING_MS : 0);
+    this.#groups.newGroupsFromMs =
+      Date.now() + (mayHaveMissedGroups || this.#live.engine.cache !== null ? LISTING_MS : 0);
     if (saved) this.#continueFrom(saved);
   }
 
@@ -282,7 +283,7 @@ export class ProblemMonitor implements ProblemSource {
   *#findings(nowMs: number): Generator<Finding> {
     const live = this.#live;
     const [lookups, obstacles] = [this.#lookups, this.#obstacles];
-    const outage = live.engine.outage?.() ?? null;
+    const outage = live.engine.outage();
     if (outage !== null) obstacles.noteUnreachable(nowMs);
     if (outage !== null) return yield unreachableCluster(outage);
     const brokers = brokerFacts(live);
@@ -299,7 +300,7 @@ export class ProblemMonitor implements ProblemSource {
     obstacles.update({ ...brokers, adding: lookups.adding, metadata: live.engine, faultRules, foreignFaults }, nowMs);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
-    if (live.engine.isQuorumUnknown?.() === true)
+    if (live.engine.isQuorumUnknown())
       yield unknown(
         "quorum",
         "The state of the controller quorum is unknown",
@@ -307,9 +308,10 @@ export class ProblemMonitor implements ProblemSource {
       );
     this.#restore();
     yield* this.#exits.findings(unexpectedExits(live), nowMs);
-    if (!live.engine.isAttached && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
-    yield* this.#moves.findings(copies(live), nowMs, live.engine.isAttached ? [] : brokers.nodes);
-    if (!live.engine.isAttached) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);
+    const { extensions } = live.engine;
+    if (extensions.has("releases") && brokers.nodes.some(({ state }) => state === "online")) lookups.pollReleases();
+    yield* this.#moves.findings(copies(live), nowMs, extensions.has("drains") ? brokers.nodes : []);
+    if (extensions.has("drains")) yield* drainFindings(live.engine.brokers(), [...live.engine.topics()], brokers.nodes);
     yield* releaseFindings(lookups.releases);
     yield* lossFindings(live.engine.losses?.list() ?? [], [...live.groups.groups()], nowMs);
     yield* discardFindings(live.engine.discards?.list() ?? [], nowMs);

@@ -65,7 +65,7 @@ export class ClusterSummary {
     const health = this.#health();
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
-    const isUnconfirmed = engine.isQuorumUnknown?.() === true;
+    const isUnconfirmed = engine.isQuorumUnknown();
     const quorum = { has: this.#parts.hasQuorum(nowMs), voters, ...(isUnconfirmed && { unknown: true as const }) };
     const losses = (engine.losses?.list() ?? []).map(({ topic, losses: ofTopic }): LossSummary => ({
       topic,

@@ -58,7 +58,7 @@ export class LiveCluster implements LiveSource {
   readonly events: EventRing;
   readonly partitions = new PartitionTracker(this.tables);
   readonly nodes: NodeTracker;
-  readonly quorum = new QuorumTracker(this.tables, () => this.engine.removedBrokers?.() ?? []);
+  readonly quorum = new QuorumTracker(this.tables, () => this.engine.membership?.removedBrokers() ?? []);
   readonly groups = new GroupTracker();
   readonly groupTimes: GroupTimes;
   readonly fetches: MemberFetches = new MemberFetches(this);
@@ -110,7 +110,7 @@ export class LiveCluster implements LiveSource {
     const hasQuorum = (nowMs: number) =>
       this.#quorumWatch.evaluate(
         nowMs - this.wakeUps.pausedMs(),
-        engine.hasQuorum() || engine.isQuorumUnknown?.() === true,
+        engine.hasQuorum() || engine.isQuorumUnknown(),
         voters().map((id) => nodes.stateOf(id)),
         this.wakeUps.awakeMs,
       );
@@ -254,7 +254,7 @@ export class LiveCluster implements LiveSource {
     const discards = this.#discards.take();
     this.#pacer.showRows();
     // Metadata replayed at start-up is old, so it produces rows but no events.
-    this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
+    this.#caughtUp ||= this.engine.membership === null ? this.engine.controllerId() >= 0 : this.engine.hasCaughtUp();
     this.nodes.setController(this.engine.controllerId(), nowMs);
     this.#updateTopics(new Set([...topics, ...discards.topics]));
     this.markSummary();

@@ -176,7 +176,7 @@ export class MetadataRows {
   }
 
   #wasHidden({ topicId }: TopicInfo): boolean {
-    return this.#engine.wasHidden?.(topicId) === true;
+    return this.#engine.cache?.wasHidden(topicId) === true;
   }
 
   #syncController(events: LiveEvent[], nowMs: number): void {
@@ -196,5 +196,7 @@ export class MetadataRows {
 
 /** The active controller's epoch; without one, that of the last applied metadata record. */
 export function controllerEpochOf(engine: Engine): number {
-  return (engine.controllerId() >= 0 ? engine.controllerEpoch?.() : undefined) ?? engine.metadataPosition().epoch;
+  return (
+    (engine.controllerId() >= 0 ? engine.membership?.controllerEpoch() : undefined) ?? engine.metadataPosition().epoch
+  );
 }

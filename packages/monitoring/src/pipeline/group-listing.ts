@@ -18,7 +18,8 @@ export class GroupListing {
   /** Brokers can filter for queues. Connect's groups take a complete listing, so they are current only on request. */
   async read({ needsConnect }: { readonly needsConnect: boolean }) {
     // Older versions of Apache Kafka have no type filter.
-    const isComplete = needsConnect || this.#admin.engine.isAttached || performance.now() >= this.#completeDueMs;
+    const canFilter = this.#admin.engine.extensions.has("queues");
+    const isComplete = needsConnect || !canFilter || performance.now() >= this.#completeDueMs;
     const { groups, unavailable } = await this.#admin.listGroups(isComplete ? [] : ["share"]);
     if (isComplete) {
       this.#ofConnect = groups.filter((group) => !isQueue(group) && isOfConnect(group));

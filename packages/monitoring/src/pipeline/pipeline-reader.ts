@@ -78,8 +78,8 @@ export class PipelineReader {
         topics.filter((name) => name.endsWith(STATUS_SUFFIX) && name !== STATUS_SUFFIX && mayRead(name)),
         nowMs,
       ),
-      // An attached cluster may hide the offsets topic.
-      this.#pollQueues(engine.isAttached === true ? topics.length > 0 : topics.includes("__consumer_offsets"), nowMs),
+      // A cache may omit the offsets topic.
+      this.#pollQueues(engine.cache !== null ? topics.length > 0 : topics.includes("__consumer_offsets"), nowMs),
     ]);
   }
 

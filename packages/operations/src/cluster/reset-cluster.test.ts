@@ -1,15 +1,15 @@
-import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test } from "vitest";
 import { acl } from "../../../broker/test/secured-cluster.ts";
 import { runningBrokers, WITH_AUTHORIZER } from "../../test/three-brokers.ts";
 import { resetCluster } from "./reset-cluster.ts";
+import { fakeEngine } from "../../../kafka-client/test/fake-engine.ts";
 
 test("a reset fails, and changes no config, if no broker reports the initial min.insync.replicas", async () => {
   const sent: number[] = [];
   const body = { errorCode: 0, configResources: [], entries: [], results: [], responses: [] };
-  const engine = {
+  const engine = fakeEngine({
     selfId: 1,
     topics: () => [],
     brokers: () => [{ id: 1, fenced: false }],
@@ -17,7 +17,7 @@ test("a reset fails, and changes no config, if no broker reports the initial min
       sent.push(apiKey);
       return apiKey === ApiKey.DescribeConfigs ? { ok: false, reason: "timeout" } : { ok: true, body };
     },
-  } as unknown as Engine;
+  });
   await expect(resetCluster(new Admin(engine))).rejects.toMatchObject({ failure: { error: "BROKER_NOT_AVAILABLE" } });
   expect(sent).not.toContain(ApiKey.AlterConfigs);
 });
@@ -41,7 +41,7 @@ test("a reset leaves only the kept users' ACLs, and the brokers' initial min.ins
 
   await resetCluster(admin, (name) => name === "kept");
   await admin.reloadMetadata();
-  await Promise.all([1, 2, 3].map(async (id) => engine.awaitBroker?.(id)));
+  await Promise.all([1, 2, 3].map(async (id) => engine.membership?.awaitBroker(id)));
   const configs = await admin.describeConfigs({ type: "broker", name: "2" });
   const dynamic = configs.filter(({ source }) => source.startsWith("DYNAMIC")).map(({ name, value }) => [name, value]);
   expect([[...engine.topics()], dynamic]).toEqual([[], [["min.insync.replicas", "3"]]]);

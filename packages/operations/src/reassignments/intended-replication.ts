@@ -26,11 +26,12 @@ export function withIntendedReplication(plan: ReassignmentPlan, body: ReassignBo
   };
   const marked = partitions.filter((one) => one.intended_replication !== undefined);
   const short = lowered.filter((one) => (goal.after.get(keyOf(one)) ?? one.replicas).length < one.intendedReplication!);
-  if (engine.isAttached) note(marked, "is not remembered on an attached cluster; set it again afterwards");
+  const isRemembered = engine.extensions.has("intended-replication");
+  if (!isRemembered) note(marked, "is not remembered on an attached cluster; set it again afterwards");
   else if (isDeliberate) note(marked, "is forgotten");
   else if (body.spread) {
     note([...new Set(lowered).difference(new Set(short))], "is restored");
     if (!body.topics && !body.partitions) note(short, "cannot be restored until more brokers accept replicas");
   }
-  return { ...plan, ...(!engine.isAttached && { partitions }), effect: { ...plan.effect, text } };
+  return { ...plan, ...(isRemembered && { partitions }), effect: { ...plan.effect, text } };
 }

@@ -28,6 +28,6 @@ export async function moveLeader(admin: Admin, { topic, partition }: TopicPartit
   const reordered = await findTopicWith(engine, topic, partition);
   await withSideEffects("applied", admin.electPreferredLeaders([reordered], { partition }));
   // The caller's next request must find that the old leader has resigned.
-  await Promise.all(isr.map(async (id) => engine.awaitBroker?.(id)));
+  await Promise.all(isr.map(async (id) => engine.membership?.awaitBroker(id)));
   return { leader: target, previous_leader: leader };
 }

@@ -1,14 +1,14 @@
 import { Admin } from "@vitrine/kafka-client";
-import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { Reassignments } from "./reassignments.ts";
+import { ATTACHED, fakeEngine } from "../../../kafka-client/test/fake-engine.ts";
 
 test("a plan waits for the metadata of a reassignment that the controller has just completed", async () => {
   let replicas = [1, 3, 2];
   const responses = new Map<number, unknown>([[ApiKey.ListPartitionReassignments, { errorCode: 0, topics: [] }]]);
   // The metadata stays one record behind the controller until someone waits for it.
-  const engine = {
+  const engine = fakeEngine({
     call: (apiKey: number) => Promise.resolve({ ok: true, body: responses.get(apiKey) }),
     topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas }] }],
     brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
@@ -18,7 +18,7 @@ test("a plan waits for the metadata of a reassignment that the controller has ju
       replicas = [1, 3];
       return true;
     },
-  } as unknown as Engine;
+  });
   const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
   expect((await reassignments.plan({ empty: [2], fewer_replicas: true })).partitions).toEqual([]);
 });
@@ -26,8 +26,8 @@ test("a plan waits for the metadata of a reassignment that the controller has ju
 /** The cache still has the replicas of a move from broker 2 to broker 3, which the controller has completed. */
 function attached(isReachable: boolean): Reassignments {
   let replicas = [1, 3, 2];
-  const engine = {
-    isAttached: true,
+  const engine = fakeEngine({
+    ...ATTACHED,
     call: (apiKey: number) =>
       Promise.resolve({ ok: true, body: apiKey === ApiKey.DescribeLogDirs ? undefined : { errorCode: 0, topics: [] } }),
     topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas }] }],
@@ -38,7 +38,7 @@ function attached(isReachable: boolean): Reassignments {
       if (isReachable) replicas = [1, 3];
       return isReachable;
     },
-  } as unknown as Engine;
+  });
   return new Reassignments(new Admin(engine), new AbortController().signal);
 }
 
@@ -56,13 +56,13 @@ test("a plan says that an attached cluster does not remember a lowered factor", 
 
 test("a plan has the intended replication of a topic whose factor it lowers", async () => {
   const body = { errorCode: 0, topics: [] };
-  const engine = {
+  const engine = fakeEngine({
     call: () => Promise.resolve({ ok: true, body }),
     topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], elr: [], replicas: [1, 2] }] }],
     brokers: () => [1, 2].map((id) => ({ id, rack: null, fenced: false })),
     broker: () => undefined,
     reloadMetadata: () => Promise.resolve(true),
-  } as unknown as Engine;
+  });
   const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
   const { partitions } = await reassignments.plan({ empty: [2], fewer_replicas: true });
   expect(partitions.map((one) => one.intended_replication)).toEqual([2]);

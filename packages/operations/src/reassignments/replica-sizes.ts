@@ -31,7 +31,7 @@ export async function replicaSizes(
       rows.map(({ topic, partition, sizeBytes }) => [partitionKey(topic, partition), sizeBytes]),
     );
     const free = dirs.reduce((sum, dir) => sum + dir.usableBytes, 0);
-    const reserveBytes = !admin.engine.isAttached || (await isVitrine(admin.engine)) ? MOVE_RESERVE_BYTES : 0;
+    const reserveBytes = admin.engine.kind === "embedded" || (await isVitrine(admin.engine)) ? MOVE_RESERVE_BYTES : 0;
     const volume = `${admin.engine.broker(node)?.host} ${dirs.map(({ totalBytes }) => totalBytes).join()}`;
     sizes.set(node, { freeBytes: free < 0 ? null : free, reserveBytes, volume, replicas });
   };

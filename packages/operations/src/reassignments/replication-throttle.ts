@@ -167,7 +167,7 @@ export class ReplicationThrottle {
   async #setRates(rateOf: (key: string) => string | null | undefined): Promise<number[]> {
     const { engine } = this.#admin;
     // A fenced broker may return during the moves, but an attached cluster cannot be given its rate.
-    const nodes = engine.brokers().flatMap(({ id, fenced }) => (fenced && engine.isAttached ? [] : [id]));
+    const nodes = engine.brokers().flatMap(({ id, fenced }) => (fenced && engine.connections !== null ? [] : [id]));
     const changesOf = (id: number) =>
       RATES.flatMap((name) => {
         const rate = rateOf(`${id}/${name}`);

@@ -158,8 +158,9 @@ export async function logOffsets(
 
 /** With `attach --secure`, a new topic stays hidden until the caller's permissions are refreshed. */
 async function ensureTopic(admin: Admin, spec: TopicSpec): Promise<TopicInfo> {
-  // The cached metadata of an attached cluster may still list a topic that another client has deleted.
-  if (admin.engine.isAttached && admin.engine.topic(spec.name) !== undefined) await admin.createTopicIfMissing(spec);
+  // Cached metadata may still list a topic that another client has deleted.
+  if (admin.engine.cache !== null && admin.engine.topic(spec.name) !== undefined)
+    await admin.createTopicIfMissing(spec);
   const isRetriable = (error: unknown) =>
     error instanceof KafkaError && error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION";
   return retry(() => admin.ensureTopic(spec), { timeoutMs: VISIBLE_MS, isRetriable });

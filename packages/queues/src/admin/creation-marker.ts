@@ -17,7 +17,7 @@ export async function wasCreated({ admin, hasCreationMarkers }: QueueStore, queu
 export async function markCreated(store: QueueStore, queue: string): Promise<void> {
   if (store.hasCreationMarkers !== true) return;
   const { admin } = store;
-  await admin.engine.loadTopics?.([queue]);
+  await admin.engine.loadTopics([queue]);
   const topic = admin.engine.topic(queue);
   try {
     if (topic === undefined || (await wasCreated(store, queue))) return;

@@ -62,7 +62,7 @@ export async function describeQueue(store: QueueStore, backend: QueueBackend, qu
 
 /** The brokers omit the topics that a caller may not describe, and an attached cluster's ACLs are unknown here. */
 function mayBeHidden({ engine }: Admin, { topics }: QueueTarget): boolean {
-  return topics.length === 0 && (engine.visibility !== undefined || engine.isAttached === true);
+  return topics.length === 0 && (engine.visibility !== undefined || engine.cache !== null);
 }
 
 async function deadCount({ engine }: Admin, target: QueueTarget, settings: QueueSettings): Promise<number | null> {

@@ -75,7 +75,7 @@ export function missingDefaults({ engine }: Admin, configs: readonly Config[]): 
   const own = ownConfigs(configs);
   const missing = CREATION_DEFAULTS.filter(([name]) => !own.has(name));
   // A queue whose topic is created again keeps its settings, and Apache Kafka has no backoff.
-  if (missing.length === 0 || engine.isAttached === true) return missing;
+  if (missing.length === 0 || !engine.extensions.has("queues")) return missing;
   const configured = new Set(configs.filter(({ source }) => source !== "DEFAULT_CONFIG").map(({ name }) => name));
   return [...missing, ...RETRY_DEFAULTS.filter(([name]) => !configured.has(name) && !own.has(overrideOf(name)))];
 }

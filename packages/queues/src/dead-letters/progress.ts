@@ -31,7 +31,7 @@ export type PendingRange = OffsetRange & Progress;
 
 /** Null if the topic does not exist. */
 export async function existingTopic(engine: Engine, name: string): Promise<TopicInfo | null> {
-  if (engine.topic(name) === undefined) await engine.loadTopics?.([name]);
+  if (engine.topic(name) === undefined) await engine.loadTopics([name]);
   return engine.topic(name) ?? null;
 }
 

@@ -93,7 +93,7 @@ export class Receives {
     const present = [...this.#waiters];
     const { isLoading: wasLoading } = this.#acquirer;
     const { errors, hasSkipped } = await this.#acquirer.acquire(partitions, () => this.#demand());
-    if (errors.length > 0) this.#engine.refreshMetadata?.([...new Set(errors.map(({ at }) => at.topic))], "retry");
+    if (errors.length > 0) this.#engine.refreshMetadata([...new Set(errors.map(({ at }) => at.topic))], "retry");
     if (
       errors.some(
         ({ error }) =>

@@ -100,7 +100,7 @@ export class ShareSession {
   /** The broker releases the session's records, and drops the group's cached state with its last connection. */
   close(): Promise<void> {
     this.#isClosed = true;
-    const disconnect = () => this.#engine.closeConnection?.(this.#node, this.#member.memberId);
+    const disconnect = () => this.#engine.connections?.close(this.#node, this.#member.memberId);
     disconnect();
     // A request that was about to be sent opens the connection again.
     return this.#last.then(disconnect);

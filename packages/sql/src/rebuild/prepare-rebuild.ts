@@ -37,7 +37,7 @@ export async function draftRebuild(
   const queries = withDependents(root, [...state.queries.values()]);
   for (const query of queries)
     requireOwnership(caller, `rebuild ${visibleId(query, context)}`, { ...ownerOf(query), at });
-  await admin.engine.loadTopics?.(null);
+  await admin.engine.loadTopics(null);
   await admin.reloadMetadata(queries.flatMap(({ definition }) => topicsOfPlan(definition.plan)));
   const rebuilt: RebuiltQuery[] = [];
   const warnings: string[] = [];

@@ -44,7 +44,7 @@ export class Rebuilder {
   }
 
   reconcile(state: CatalogState): void {
-    const canWrite = state.problem === null && this.#parts.host.engine.isReadOnly !== true;
+    const canWrite = state.problem === null && !this.#parts.host.engine.isReadOnly;
     const rebuilt = [...state.queries.values()].filter(({ rebuild }) => canWrite && rebuild !== undefined);
     const due = rebuilt.filter((query) => query.rebuild!.phase !== "waiting" || awaitedBy(query, rebuilt).length === 0);
     this.#run(new Map(due.filter((query) => !isHeld(query)).map((query) => [stepKeyOf(query), query])));

@@ -34,7 +34,7 @@ export async function assertTopic(
   // Cached metadata may predate a change that another client has just made.
   await untilMetadata(engine, () => false, performance.now() + POLL_MS, [name]);
   await waitFor(statement, session, async () => {
-    engine.refreshMetadata?.([name], "retry");
+    engine.refreshMetadata([name], "retry");
     return failure();
   });
   return { "@type": "assert_topic", topicName: name, exists };

@@ -115,7 +115,7 @@ export class CatalogWriter {
     if (signal.reason instanceof SqlError && signal.reason.code === "unauthorized") throw signal.reason;
     if (state.problem !== null) throw new SqlError(this.#commands.problem!, undefined, "serverError");
     if (state.isTerminated) throw new SqlError("the SQL cluster is being terminated", undefined, "shuttingDown");
-    if (this.#host.engine.isReadOnly === true)
+    if (this.#host.engine.isReadOnly)
       throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
   }
 

@@ -69,7 +69,7 @@ export class Cleanup {
     await this.#supervisor.settled();
     // After a halt, the catalog may lack queries that exist.
     if (state.problem === null) await this.#deleteLocalState();
-    if (this.#host.engine.isReadOnly === true) return true;
+    if (this.#host.engine.isReadOnly) return true;
     await this.deleteDroppedTopics(state);
     const isDone = retired.length === 0 || (await this.#deleteApplications(retired));
     if (isDone && isTerminated && state === this.#commands.state) await this.#admin.deleteTopic(this.#commands.topic);
@@ -79,7 +79,7 @@ export class Cleanup {
   async deleteDroppedTopics({ deletedTopicIds }: CatalogState): Promise<void> {
     if (deletedTopicIds.size === 0) return;
     const { engine } = this.#host;
-    await engine.loadTopics?.(null);
+    await engine.loadTopics(null);
     const dropped = [...engine.topics()].filter(({ topicId }) => deletedTopicIds.has(topicId));
     const byActor = Map.groupBy(
       dropped.map(({ topicId }) => topicId),
@@ -102,7 +102,7 @@ export class Cleanup {
 
   async #deleteApplications(applicationIds: readonly string[]): Promise<boolean> {
     const { engine } = this.#host;
-    await engine.loadTopics?.(null);
+    await engine.loadTopics(null);
     const { groups, unavailable } = await this.#admin.listGroups();
     const groupIds = new Set(groups.map(({ group }) => group));
     const topics = Array.from(engine.topics(), ({ name }) => name).filter((name) => name.startsWith("_vitrine-sql-"));

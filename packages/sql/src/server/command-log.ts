@@ -169,7 +169,7 @@ export class CommandLog {
       const progress = await this.#read().catch((error: unknown) => ({ error: errorMessageOf(error) }));
       if (progress === "end") break;
       if (progress === "more") continue;
-      engine.refreshMetadata?.([this.topic], "retry");
+      engine.refreshMetadata([this.topic], "retry");
       if (progress.error !== "TOPIC_AUTHORIZATION_FAILED" && (await backoff.wait())) continue;
       this.#readError = `cannot read the command topic ${this.topic}: ${progress.error}`;
       throw new SqlError(this.#readError, undefined, "notReady");
@@ -181,8 +181,8 @@ export class CommandLog {
 
   async #read(): Promise<Progress> {
     const { engine } = this.#admin;
-    await engine.loadTopics?.([this.topic]);
-    if (engine.brokers().length === 0 || engine.hasCaughtUp?.() === false) return { error: "no broker is available" };
+    await engine.loadTopics([this.topic]);
+    if (engine.brokers().length === 0 || !engine.hasCaughtUp()) return { error: "no broker is available" };
     const topic = engine.topic(this.topic);
     if (topic === undefined) {
       // The cached metadata may not show a topic that another server has just created.

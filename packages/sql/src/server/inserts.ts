@@ -28,7 +28,7 @@ export interface InsertOutput {
 export async function prepareInsert(statement: StatementOf<"insertValues">, context: StatementContext) {
   const planned = planInsertValues(statement, await planningCatalog(context, { written: statement.name }));
   checkWritable(planned.target.topic, statement.name.at);
-  if (context.host.engine.isReadOnly === true)
+  if (context.host.engine.isReadOnly)
     throw new SqlError("the cluster is attached read-only, so only queries can run", undefined, "forbidden");
   return planned;
 }

@@ -98,7 +98,7 @@ function checkDeletable(source: SourceDefinition, dropped: readonly string[], { 
 
 async function topicIdsOf(sources: readonly SourceDefinition[], { admin: { engine } }: StatementContext) {
   const names = sources.map(({ topic }) => topic);
-  await engine.loadTopics?.(names);
+  await engine.loadTopics(names);
   return names.flatMap((name) => {
     const topic = engine.topic(name);
     return (topic && storableTopicId(topic)) ?? [];

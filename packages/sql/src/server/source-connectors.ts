@@ -18,7 +18,7 @@ const newReader = () => new TopicReplay(() => new ConnectStatuses());
 
 async function readStatuses(admin: Admin, reader: TopicReplay<ConnectStatuses>, signal: AbortSignal) {
   const { engine } = admin;
-  await engine.loadTopics?.(null);
+  await engine.loadTopics(null);
   const [name = "connect-status"] = findStatusTopic(Array.from(engine.topics(), (topic) => topic.name));
   const topic = await lookUpTopic({ admin }, name);
   return topic && reader.read(engine, topic, signal);

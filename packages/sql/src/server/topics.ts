@@ -37,7 +37,7 @@ export async function shapeOfTopic(context: StatementContext, name: string): Pro
 }
 
 export async function visibleTopicNames({ admin: { engine }, session }: StatementContext): Promise<string[]> {
-  await engine.loadTopics?.(null);
+  await engine.loadTopics(null);
   return Array.from(engine.topics(), ({ name }) => name).filter((name) => mayDescribe(session.caller, name));
 }
 

@@ -98,10 +98,10 @@ export class Deployment {
     const { applicationId } = plan;
     const topicsOf = ({ sources, stores }: TopologyIdentity) => [...sources, ...stores].map(({ topic }) => topic);
     const next = identityOf(plan, () => null);
-    await engine.loadTopics?.([identityTopicOf(applicationId), ...topicsOf(next)]);
+    await engine.loadTopics([identityTopicOf(applicationId), ...topicsOf(next)]);
     const stored = await unlessDenied(readIdentity(engine, applicationId, this.#signal), null);
     this.#stored = stored;
-    if (stored !== null) await engine.loadTopics?.(topicsOf(stored));
+    if (stored !== null) await engine.loadTopics(topicsOf(stored));
     const exists = ({ topic, topicId }: TopicIdentity) =>
       engine.topic(topic) !== undefined && (topicId === null || topicId === this.#topicIdOf(topic));
     const isStateless = stored === null && internalTopicsOf(next).length === 0;
@@ -152,7 +152,7 @@ export class Deployment {
     const { engine } = this.#host;
     if (previous !== null) return internalTopicsOf(previous);
     if (committed.length === 0 || internalTopicsOf(next).every((topic) => engine.topic(topic))) return [];
-    await engine.loadTopics?.(null);
+    await engine.loadTopics(null);
     const topics = Array.from(engine.topics(), ({ name }) => name);
     const read = new Set(committed.map(({ topic }) => topic));
     // The generated name of a table's store starts with its topic, which may have hyphens.

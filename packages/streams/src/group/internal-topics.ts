@@ -69,7 +69,7 @@ async function prepare(admin: Admin, plan: TopologyPlan, settings: TopicSettings
     internal.set(changelogTopic, { ...CHANGELOG_CONFIGS, ...definition.changelogConfigs });
   const sinks = plan.subtopologies.flatMap(sinkTopicsOf).filter((topic) => !repartitionTopics.has(topic));
   const external = [...new Set([...externalSourcesOf(plan), ...sinks])];
-  await engine.loadTopics?.([...external, ...internal.keys()]);
+  await engine.loadTopics([...external, ...internal.keys()]);
   const missing = external.filter((topic) => engine.topic(topic) === undefined);
   await requireTopics(admin, missing, settings.allowsAutoCreation ?? true);
   // With auto-creation, a misspelled source topic would otherwise look like one without input.

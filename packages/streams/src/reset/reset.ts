@@ -71,7 +71,7 @@ async function classifyTopics(
   { internalTopics = [], keepTopics = [], inputTopics = [] }: ResetOptions,
 ) {
   const { engine } = admin;
-  await engine.loadTopics?.(null);
+  await engine.loadTopics(null);
   const topics = Array.from(engine.topics(), ({ name }) => name).sort();
   const invalid = internalTopics.find((topic) => internalNameOf(topic, applicationId) === null);
   if (invalid !== undefined)

@@ -276,7 +276,7 @@ export class Instance {
     // The loop may wait for brokers for any time. A blocked process is detected by its missing heartbeats.
     this.group.consumer.keepAlive();
     this.tasks.followGlobalPartitions();
-    const outage = engine.outage?.() ?? null;
+    const outage = engine.outage();
     if (outage !== null && !this.#isInOutage) log.write("warn", `${outage.reason}; retrying`);
     if (outage === null && this.#isInOutage) log.write("info", "the brokers are reachable again");
     this.#isInOutage = outage !== null;

@@ -190,7 +190,7 @@ export class RecordCollector {
     const engine = this.#engine;
     const admin = new Admin(engine);
     const isKnown = () => (engine.topic(name)?.partitions.length ?? 0) > 0;
-    await engine.loadTopics?.([name]);
+    await engine.loadTopics([name]);
     if (isKnown()) return;
     let error = await admin.topicError(name, { allowAutoCreation: this.#allowsAutoCreation });
     // The production handler might skip every record.

@@ -16,7 +16,7 @@ import Type, { type Static } from "typebox";
 import { querySchema } from "../../http/query.ts";
 import { ListQuery, page } from "../../routes/page.ts";
 import { replies } from "../../routes/schemas.ts";
-import { deleteAcls, listAcls, rejectSubjectsWhereAttached } from "./all-acls.ts";
+import { deleteAcls, listAcls, rejectUnsupportedSubjects } from "./all-acls.ts";
 import { awaitVisible } from "./propagation.ts";
 
 export const DESCRIBE_CLUSTER: RoutePermission = [{ operation: "DESCRIBE", on: "CLUSTER" }];
@@ -73,7 +73,7 @@ export const aclRoutes: FastifyPluginAsyncTypebox = async (app) => {
         const errors = [{ pointer: `/acls/${index}`, detail: detail ?? "" }];
         if (detail !== null) rejectRequest({ status: 422, slug: "invalid-acl", title: "Invalid ACL", detail, errors });
       }
-      rejectSubjectsWhereAttached(admin, acls);
+      rejectUnsupportedSubjects(admin, acls);
       await admin.createAcls(acls);
       await awaitVisible(admin, async () => (await admin.describeAcls(acls.at(-1))).length > 0);
       return reply.code(201).send({ acls: acls.map(aclRow) });

@@ -1,7 +1,7 @@
 /** Lists and deletes ACLs including those of subjects, which Kafka's filter for any resource type leaves out. */
 import type { Acl, AclFilter } from "@vitrine/core";
 import type { Admin } from "@vitrine/kafka-client";
-import { rejectIfAttached } from "../../access/attached.ts";
+import { requireCapability } from "../../access/attached.ts";
 
 export async function listAcls(admin: Admin, filter: AclFilter): Promise<Acl[]> {
   return (await Promise.all(withSubjects(admin, filter).map((one) => admin.describeAcls(one)))).flat();
@@ -11,13 +11,16 @@ export function deleteAcls(admin: Admin, filter: AclFilter): Promise<Acl[]> {
   return admin.deleteAcls(withSubjects(admin, filter));
 }
 
-export function rejectSubjectsWhereAttached({ engine }: Admin, filters: readonly AclFilter[]): void {
+export function rejectUnsupportedSubjects({ engine }: Admin, filters: readonly AclFilter[]): void {
   if (filters.some(({ resourceType }) => resourceType === "SUBJECT"))
-    rejectIfAttached(engine, "Kafka has no SUBJECT ACLs, so subjects have the permissions of their topics");
+    requireCapability(
+      engine.extensions.has("subject-acls"),
+      "Kafka has no SUBJECT ACLs, so subjects have the permissions of their topics",
+    );
 }
 
 function withSubjects(admin: Admin, filter: AclFilter): AclFilter[] {
-  rejectSubjectsWhereAttached(admin, [filter]);
-  if (filter.resourceType !== undefined || admin.engine.isAttached) return [filter];
+  rejectUnsupportedSubjects(admin, [filter]);
+  if (filter.resourceType !== undefined || !admin.engine.extensions.has("subject-acls")) return [filter];
   return [filter, { ...filter, resourceType: "SUBJECT" }];
 }

@@ -24,7 +24,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
 import Type from "typebox";
-import { rejectIfAttached } from "../../access/attached.ts";
+import { requireCapability } from "../../access/attached.ts";
 import { querySchema, rejectParameter } from "../../http/query.ts";
 import { ListQuery, pageOf } from "../../routes/page.ts";
 import { replies } from "../../routes/schemas.ts";
@@ -69,7 +69,10 @@ export const decisionRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const { context } = app;
   const local = context.security?.local;
   const authorizerOf = (engine: Engine): LocalAuthorizer => {
-    rejectIfAttached(engine, "Kafka does not report its authorization decisions");
+    requireCapability(
+      engine.extensions.has("authorization-decisions"),
+      "Kafka does not report its authorization decisions",
+    );
     if (local?.isEnabled !== true)
       rejectAs("SECURITY_DISABLED", "no authorizer is configured: all operations are allowed");
     return local;

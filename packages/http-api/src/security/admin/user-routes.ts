@@ -216,7 +216,7 @@ async function setPassword(admin: Admin, name: string, password: string): Promis
 /** Replaces the ACLs of the user's roles and leaves its others. Returns the user's ACLs afterwards. */
 async function setRole(admin: Admin, name: string, acls: readonly Acl[], role: Role | null): Promise<Acl[]> {
   const principal = USER_TYPE + name;
-  const isStorable = (acl: Acl) => acl.resourceType !== "SUBJECT" || admin.engine.isAttached !== true;
+  const isStorable = (acl: Acl) => acl.resourceType !== "SUBJECT" || admin.engine.extensions.has("subject-acls");
   const wanted = role === null ? [] : aclsOfRole(role, principal).filter(isStorable);
   // What remains of a role after one of its ACLs was deleted must not outlast a demotion or restrict an administrator.
   const isReplaced = (acl: Acl) => role === "admin" || (role !== null && acl.permission === "ALLOW");

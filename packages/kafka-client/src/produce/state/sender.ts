@@ -234,7 +234,7 @@ export class Sender {
   /** The leader has sent nothing, although a batch waits for it. Only a gateway hears from brokers constantly. */
   #isLeaderFrozen({ topic, partition }: Delivery, nowMs: number): boolean {
     const { cluster } = this.#options;
-    if (cluster.selfId !== null || cluster.isAttached === true) return false;
+    if (cluster.selfId !== null || cluster.connections !== null) return false;
     const leader = cluster.topicById(topic.topicId)?.partitions[partition]?.leader;
     const isOverdue = ({ queue }: SentBatch) => nowMs - (queue.waitingSinceMs ?? nowMs) >= FROZEN_MS;
     for (const { node, batches } of this.#inFlight)

@@ -36,7 +36,7 @@ export class FailoverTracker {
   /** Call after each change of the metadata or of a process, even without events. */
   take(events: readonly LiveEvent[], nowMs: number): void {
     // An attached cluster is polled, which does not show why or when a leader moved.
-    if (this.#engine.losses === undefined) return;
+    if (this.#engine.losses === null) return;
     for (const event of events) {
       if (event.type === "process") this.#confirm(event.node, event.state, event.since, true);
       else if (event.type === "leader") this.#move(event, nowMs);

@@ -165,7 +165,7 @@ export class GatewayMerge implements PositionFeed {
         this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, connection, frame)),
       onContact: () => {
         connection.lastContactMs = performance.now();
-        this.#engine.recordContact?.(id);
+        this.#engine.membership?.recordContact(id);
         if (connection.isSilent) this.#brokerRows.restore(id);
         connection.isSilent = false;
       },

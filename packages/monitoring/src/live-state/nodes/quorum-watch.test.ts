@@ -79,7 +79,7 @@ test("PB7: a controller that is known before it is reachable does not repeat the
 test("a new controller is shown with its own epoch before its first record is applied", () => {
   const { engine, cluster } = world();
   const seen = cluster.events.end;
-  Object.assign(engine, { controller: 2, controllerEpoch: () => 4 });
+  Object.assign(engine, { controller: 2, membership: { ...engine.membership, controllerEpoch: () => 4 } });
   cluster.applyMetadata();
   cluster.refresh();
   expect([...cluster.events.from(seen)]).toMatchObject([{ e: { type: "controller", controller: 2, epoch: 4 } }]);

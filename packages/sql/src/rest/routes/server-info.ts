@@ -24,7 +24,7 @@ export function serverInfoRoutes(app: FastifyInstance, { service, engine }: Rest
     const { state } = service.health();
     const details = {
       metastore: { isHealthy: state !== "TERMINATED" },
-      kafka: { isHealthy: (engine.outage?.() ?? null) === null },
+      kafka: { isHealthy: engine.outage() === null },
       commandRunner: { isHealthy: state === "RUNNING" || state === "STARTING" },
     };
     const isHealthy = Object.values(details).every((detail) => detail.isHealthy);
