@@ -3,8 +3,9 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { isLoadingKeys, KafkaError, type KeyStates, retry, UNAVAILABLE_MS, untilMetadata } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { LATEST_KEYS_MAX } from "@vitrine/protocol/types";
+import { keyText } from "./key-text.ts";
 import { type Holders, UNKNOWN_TIMESTAMP } from "./place-records.ts";
-import { type KeyLocations, keyText, scanForKeys } from "./scan-for-keys.ts";
+import type { KeyLocations } from "./scan-for-keys.ts";
 
 /** More keys make a scan worth more time. */
 const SCAN_MS = { base: 5_000, perKey: 5, max: 20_000 } as const;
@@ -90,6 +91,8 @@ function* groupsOf(keys: readonly Uint8Array[], partitionCount: number): Generat
 }
 
 export async function scanTopic({ engine, topic, keys, timeoutMs }: Lookup): Promise<Located> {
+  // Only Apache Kafka needs a scan, so a start does not load the search code.
+  const { scanForKeys } = await import("./scan-for-keys.ts");
   const scanMs = Math.min(SCAN_MS.base + SCAN_MS.perKey * (keys.length - 1), SCAN_MS.max, timeoutMs);
   const texts = keys.map(keyText);
   const scan = (current: TopicInfo) => scanForKeys(engine, current, texts, scanMs);

@@ -5,9 +5,9 @@ import { fail, type KeyStates, UNAVAILABLE_MS, WITHDRAWN } from "@vitrine/kafka-
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
+import { keyText } from "./key-text.ts";
 import { LOOKUP_FAILED, mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";
 import { type Holders, type Placed, type Placement, placeRecords } from "./place-records.ts";
-import { keyText } from "./scan-for-keys.ts";
 
 const HAS_SEQUENCE = httpProblem({
   ...LOOKUP_FAILED,

@@ -2,6 +2,7 @@
 import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions, waitAtMost } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type OffsetRange, TopicSearch, UNFILTERED } from "@vitrine/operations";
+import { keyText } from "./key-text.ts";
 
 const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;
@@ -22,11 +23,6 @@ type Ranges = ReadonlyMap<number, OffsetRange>;
 let running = 0;
 /** Bounded by the requests in flight. */
 const waiting = new Set<() => void>();
-
-/** One character per byte. */
-export function keyText(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
-}
 
 export async function scanForKeys(
   engine: Engine,
