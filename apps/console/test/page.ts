@@ -71,7 +71,7 @@ const CLUSTER_PATH = "/c/test";
 /** A problem document, as a scripted response. */
 export function failure(status: number, detail: string, slug = "failed"): () => Response {
   const headers = { "content-type": "application/problem+json" };
-  const problem = { ...httpProblem({ status, slug, title: "Failed", detail }), retriable: false };
+  const problem = { ...httpProblem("bad-request", detail, { status, title: "Failed" }), type: `/problems/${slug}` };
   return () => new Response(JSON.stringify(problem), { status, headers });
 }
 

@@ -30,7 +30,7 @@ test("a bundler drops the parts of the client that a page does not import", asyn
     writeFileSync(input, `export { ${client} } from "./browser.js"; export { ${hook} } from "./react.js";`);
     return (await (await rolldown({ input, external: ["react"] })).generate()).output[0].code;
   };
-  const parts = ["stale-table", "revoking", "isLoadingEarlier"];
+  const parts = ["no longer watched", "revoking", "isLoadingEarlier"];
   const [whole, part] = [await bundled("connect", "useFeed"), await bundled("connectRecords", "useStatus")];
   expect([whole, part].map((code) => parts.filter((text) => code.includes(text)))).toEqual([parts, []]);
   rmSync(dir, { recursive: true });

@@ -57,14 +57,7 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
           "raise max.message.bytes",
       );
     case "withdrawn":
-      return httpProblem({
-        status: 503,
-        slug: "write-withdrawn",
-        title: "The write was withdrawn, because the client disconnected while the partition was unavailable",
-        detail: message,
-        retriable: true,
-        sideEffects: failure.sideEffects,
-      });
+      return httpProblem("write-withdrawn", message, { sideEffects: failure.sideEffects });
     case "disk-full":
       return kafkaProblem(error, message, { ...extra, status: 507 });
     case "damaged-batch": {
@@ -90,26 +83,19 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         status: 500,
       });
     case "identity-reused":
-      return httpProblem({
-        status: 422,
-        slug: "idempotency-key-reused",
-        title: "Idempotency key reused",
-        detail:
-          `${topic}-${partition} already accepted a different body with Idempotency-Key ${reason.name}; ` +
+      return httpProblem(
+        "idempotency-key-reused",
+        `${topic}-${partition} already accepted a different body with Idempotency-Key ${reason.name}; ` +
           "nothing was written",
-        hint: "use a new key for each distinct request",
-      });
+        { hint: "use a new key for each distinct request" },
+      );
     case "mismatch":
-      return httpProblem({
-        status: 412,
-        slug: "precondition-failed",
-        title: "Precondition failed",
-        detail: message,
+      return httpProblem("precondition-failed", message, {
         hint: `GET /topics/${topic}/latest?key=KEY, and retry with its version, or If-None-Match: * if it has none`,
         extra: { current_version: reason.current && formatVersion(reason.current) },
       });
     case "undecided":
-      return httpProblem({ status: 503, slug: "condition-undecided", title: "Undecided", detail: message, extra });
+      return httpProblem("condition-undecided", message, { extra });
     case "newer-run":
       return withHint(
         "a newer instance of this producer has taken over; to take over again, raise Producer-Epoch and restart " +
@@ -129,11 +115,7 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         { status: 404 },
       );
     case "unknown-producer":
-      return httpProblem({
-        status: 404,
-        slug: "unknown-producer",
-        title: "Unknown producer",
-        detail: message,
+      return httpProblem("unknown-producer", message, {
         hint: "GET .../producers lists the partition's known producers",
       });
     case "coordinated-transaction":

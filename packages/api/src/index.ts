@@ -1,6 +1,7 @@
 export * from "./health/preflight.ts";
 export * from "./health/problem-rows.ts";
 export * from "./problem.ts";
+export * from "./problem-types.ts";
 export { PROCESS_ACTIONS, type ProcessAction, RECOVERY_ACTIONS } from "./process-actions.ts";
 export * from "./rest/index.ts";
 export * from "./views/columns.ts";

@@ -1,7 +1,7 @@
 /** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
 import { KafkaError, type SideEffects } from "@vitrine/core";
 import { problemOf } from "./failure-problems.ts";
-import { httpProblem, type HttpProblemOptions, kafkaProblem, type Problem } from "./problem.ts";
+import { httpProblem, kafkaProblem, type Problem } from "./problem.ts";
 
 /** Thrown at any depth; the server responds with the problem document. */
 export class ProblemError extends Error {
@@ -22,8 +22,8 @@ export function throwProblem(problem: Problem, headers?: Readonly<Record<string,
 }
 
 /** Fails the request with a problem that has no Kafka error code. */
-export function rejectRequest(options: HttpProblemOptions): never {
-  throwProblem(httpProblem(options));
+export function rejectRequest(...problem: Parameters<typeof httpProblem>): never {
+  throwProblem(httpProblem(...problem));
 }
 
 /** Fails the request with a Kafka error. */

@@ -3,6 +3,7 @@
  * determines titles, statuses and `side_effects`. The `detail` text states what failed, the value, and the fix.
  */
 import { errorInfo, type ErrorName, type SideEffects, sideEffectsOf, upperFirst } from "@vitrine/core";
+import { CLIENT_PROBLEM_TYPES, type ClientProblemSlug, PROBLEM_TYPES, type ProblemSlug } from "./problem-types.ts";
 
 /** A validation error in a request body or query string. */
 export interface FieldError {
@@ -85,32 +86,54 @@ export function kafkaProblem(error: ErrorName, detail: string, extra: ProblemExt
   };
 }
 
-export interface HttpProblemOptions {
-  readonly status: number;
-  /** Last part of `type`. */
-  readonly slug: string;
-  readonly title: string;
-  readonly detail: string;
-  readonly retriable?: boolean;
-  readonly sideEffects?: SideEffects;
+/** What is particular to one case. `status`, `title` and `retriable` override the row of the slug. */
+export interface ProblemOptions {
   readonly hint?: string | undefined;
   readonly errors?: readonly FieldError[];
   readonly extra?: ProblemExtra;
+  /** The default is "none". */
+  readonly sideEffects?: SideEffects;
+  readonly status?: number;
+  readonly title?: string;
+  readonly retriable?: boolean;
 }
 
 /** A problem without a Kafka error code. */
-export function httpProblem(options: HttpProblemOptions): Problem {
+export function httpProblem(slug: ProblemSlug, detail: string, options?: ProblemOptions): Problem {
+  const [status, title, , retriable = false] = PROBLEM_TYPES[slug];
+  return problemOfType(slug, detail, { status, title, retriable, ...options });
+}
+
+/** A problem that a client detects itself. Its status is 0 if it stands for no response. */
+export function clientProblem(slug: ClientProblemSlug, detail: string, options?: ProblemOptions): Problem {
+  const [status, title, retriable = false] = CLIENT_PROBLEM_TYPES[slug];
+  return problemOfType(slug, detail, { status, title, retriable, ...options });
+}
+
+function problemOfType(
+  slug: string,
+  detail: string,
+  options: ProblemOptions & Pick<Problem, "status" | "title" | "retriable">,
+): Problem {
   return {
-    type: `/problems/${options.slug}`,
+    type: `/problems/${slug}`,
     title: options.title,
     status: options.status,
-    detail: options.detail,
-    retriable: options.retriable ?? false,
+    detail,
+    retriable: options.retriable,
     side_effects: options.sideEffects ?? "none",
     ...(options.hint === undefined ? {} : { hint: options.hint }),
     ...(options.errors === undefined ? {} : { errors: options.errors }),
     ...options.extra,
   };
+}
+
+/** Whether the problem has one of the slugs. */
+export function isProblem(
+  problem: Pick<Problem, "type"> | null | undefined,
+  ...slugs: readonly (ProblemSlug | ClientProblemSlug)[]
+): boolean {
+  return slugs.some((slug) => problem?.type === `/problems/${slug}`);
 }
 
 export interface OffsetBounds {

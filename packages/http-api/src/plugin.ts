@@ -53,14 +53,11 @@ const STOPPING = kafkaProblem("BROKER_NOT_AVAILABLE", "this server is stopping",
   retriable: true,
   hint: "retry in a moment, or use another server of the cluster",
 });
-const LOAD_FAILED = httpProblem({
-  status: 500,
-  slug: "internal-error",
-  title: "Internal error",
-  detail: "the server could not load the code for this route; its log has the reason",
-  hint: "retry, or restart Vitrine if its installation was updated or moved",
-  retriable: true,
-});
+const LOAD_FAILED = httpProblem(
+  "internal-error",
+  "the server could not load the code for this route; its log has the reason",
+  { hint: "retry, or restart Vitrine if its installation was updated or moved", retriable: true },
+);
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
 
 declare module "fastify" {

@@ -101,7 +101,7 @@ function rejectSocket(error: NodeJS.ErrnoException, socket: Socket): void {
         ? "the URL contains characters that must be percent-encoded: ë, for example, is %C3%AB"
         : "the bytes received are not an HTTP/1.1 request";
   const hint = isAddress ? { hint: "curl can encode them: curl --url-query 'key=Zoë' URL" } : {};
-  const body = problemText(httpProblem({ status, slug: "bad-request", title, detail, ...hint }));
+  const body = problemText(httpProblem("bad-request", detail, { status, title, ...hint }));
   socket.end(
     `HTTP/1.1 ${status} ${title}\r\ncontent-type: application/problem+json\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`,
   );

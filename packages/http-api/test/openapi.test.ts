@@ -28,6 +28,19 @@ test("every schema in it is JSON Schema 2020-12", () => {
   expect(count).toBeGreaterThan(100);
 });
 
+test("the type of a problem is the path that explains it", async () => {
+  const { type, title, status } = (await h.send("GET", "/nowhere")).json;
+  const about = "No endpoint exists at this path.";
+  expect((await h.send("GET", String(type))).json).toEqual({ type, title, status, retriable: false, about });
+  expect((await h.send("GET", "/problems/invalid-request")).json).toMatchObject({ kafka_code: 42, status: 422 });
+  expect((await h.send("GET", "/problems/no-answer")).json).toMatchObject({ status: 0, retriable: true });
+  for (const slug of ["no-such-slug", "constructor"])
+    expect(await h.send("GET", `/problems/${slug}`)).toMatchObject({
+      status: 404,
+      json: { type: "/problems/unknown-problem-type" },
+    });
+});
+
 test("a body that may be omitted is not described as required", () => {
   const queue = { put: { requestBody: { required: false } }, patch: { requestBody: { required: true } } };
   expect(JSON.parse(text)).toMatchObject({ paths: { "/v1/queues/{queue}": queue } });

@@ -39,7 +39,7 @@ export function sessionServer<Given extends Engine>(engine: Given) {
     context: { engine, closing: closing.signal, schemas: null, schemasOf: withoutSchemas, tails: callerTails },
     live: { subscribe, isEventCursor: (text: string) => text === "run:1" },
     groups: new GroupMemberships(memberSlots),
-    subscriptions: new SharedLimit(10_000, { slug: "full", title: "Full", detail: "full" }),
+    subscriptions: new SharedLimit(10_000, "too-many-subscriptions", "full"),
     gate: new TailGate(10, closing.signal),
     timing: TIMING,
     faults: null,

@@ -83,20 +83,13 @@ function ignoredInput(request: FastifyRequest, body: string, root: string): Prob
   if (inBody.length > 0) {
     const detail = `this endpoint takes no body, but got ${describe(inBody)}; nothing was changed`;
     const hint = advice ?? wholeEffectHint(request, fields, "a body");
-    return httpProblem({ status: 422, slug: "invalid-body", title: "Invalid body", detail, hint });
+    return httpProblem("invalid-body", detail, { hint });
   }
   // The validation of the query rejects it next, and lists the known parameters.
   if (advice === undefined && schema?.querystring !== undefined) return null;
   const error = { pointer: `?${inQuery[0]![0]}`, detail: "is not a known parameter" };
   const [detail, hint] = [`${error.pointer} ${error.detail}`, advice ?? wholeEffectHint(request, fields, "it")];
-  return httpProblem({
-    status: 422,
-    slug: "invalid-parameter",
-    title: "Invalid parameter",
-    detail,
-    hint,
-    errors: [error],
-  });
+  return httpProblem("invalid-parameter", detail, { hint, errors: [error] });
 }
 
 /** If no request does what the fields ask, the caller must still learn what the bare one would do. */

@@ -78,15 +78,12 @@ export class BodyMemory {
     const limitBytes = this.heapBytes * LONE_HEAP_SHARE;
     if (heapBytes > limitBytes)
       throw new ProblemError(
-        httpProblem({
-          status: 413,
-          slug: "body-too-large",
-          title: "Body too large",
-          detail:
-            `parsing ${contents} needs about ${Math.ceil(heapBytes / MIB)} MiB of memory, but the limit is ` +
+        httpProblem(
+          "body-too-large",
+          `parsing ${contents} needs about ${Math.ceil(heapBytes / MIB)} MiB of memory, but the limit is ` +
             `${Math.floor(limitBytes / MIB)} MiB, 85% of the server's heap`,
-          hint: `${body.advice}; or raise the server's heap limit with NODE_OPTIONS=--max-old-space-size=MIB`,
-        }),
+          { hint: `${body.advice}; or raise the server's heap limit with NODE_OPTIONS=--max-old-space-size=MIB` },
+        ),
       );
     return heapBytes;
   }
@@ -174,10 +171,7 @@ export class BodyMemory {
 
 function busy(detail: string): ProblemError {
   const hint = "retry later, or send fewer large requests at once";
-  return new ProblemError(
-    httpProblem({ status: 503, slug: "memory-busy", title: "Server busy", detail, hint, retriable: true }),
-    { "retry-after": "1", connection: "close" },
-  );
+  return new ProblemError(httpProblem("memory-busy", detail, { hint }), { "retry-after": "1", connection: "close" });
 }
 
 export const bodyMemory = new BodyMemory(processHeapBytes());

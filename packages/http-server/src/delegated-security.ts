@@ -217,13 +217,13 @@ function unauthorized(hasCredentials: boolean): Unauthenticated {
   const detail = hasCredentials
     ? "the credentials are invalid or have expired"
     : "authentication is required; send a user name and password (Basic) or a token (Bearer)";
-  return { problem: httpProblem({ status: 401, slug: "unauthenticated", title: "Authentication required", detail }) };
+  return { problem: httpProblem("unauthenticated", detail) };
 }
 
 function tooManyFailures(retryAfter: string): Unauthenticated {
   const detail = `too many failed logins; retry in ${retryAfter} s`;
   return {
-    problem: httpProblem({ status: 429, slug: "too-many-logins", title: "Too many failed logins", detail }),
+    problem: httpProblem("too-many-logins", detail, { title: "Too many failed logins", retriable: false }),
     headers: { "retry-after": retryAfter },
   };
 }
@@ -231,13 +231,7 @@ function tooManyFailures(retryAfter: string): Unauthenticated {
 function unavailable(reason: string): Unauthenticated {
   const detail = `the credentials cannot be checked: ${reason}`;
   return {
-    problem: httpProblem({
-      status: 503,
-      slug: "authentication-unavailable",
-      title: "Service unavailable",
-      detail,
-      retriable: true,
-    }),
+    problem: httpProblem("authentication-unavailable", detail, { title: "Service unavailable" }),
     headers: { "retry-after": "1" },
   };
 }

@@ -126,7 +126,7 @@ test("a secured server does not serve a route that declares no permission", asyn
 });
 
 test("a signed-out caller has no permissions, and the start-up token only controls processes", async () => {
-  const failure = { problem: httpProblem({ status: 401, slug: "no", title: "", detail: "" }) };
+  const failure = { problem: httpProblem("invalid-token", "") };
   const app = serve({ security: { authenticate: () => failure }, hasStartupToken: ({ from }) => from === "owner" });
   for (const [url, permission] of [
     ["/public", "public"],

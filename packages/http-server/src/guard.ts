@@ -76,12 +76,10 @@ const STARTUP_TOKEN: Identity = {
   method: "node",
 };
 
-const UNDECLARED = httpProblem({
-  status: 403,
-  slug: "no-permission-declared",
-  title: "Forbidden",
-  detail: "this route declares no permission, so a secured server does not serve it; please report this as a bug",
-});
+const UNDECLARED = httpProblem(
+  "no-permission-declared",
+  "this route declares no permission, so a secured server does not serve it; please report this as a bug",
+);
 
 /** Applies to all routes of the instance and to unknown paths, before the request body is read. */
 export function guardRequests(app: FastifyInstance, options: GuardOptions): void {

@@ -81,7 +81,7 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
   const { headers } = request;
   const host = headers.host?.toLowerCase() ?? "";
   if (!rules.hosts.has("*") && !rules.hosts.has(hostName(host)))
-    return rejection(421, "wrong-host", "Unknown host", `the host ${quote(host)} is not allowed; ${rules.hostAdvice}`);
+    return httpProblem("wrong-host", `the host ${quote(host)} is not allowed; ${rules.hostAdvice}`);
   const site = headers["sec-fetch-site"];
   const origin = headers.origin?.toLowerCase();
   const foreign = site === "cross-site" || site === "same-site";
@@ -89,31 +89,19 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
     if (originRuleFor(rules, origin) !== undefined) return null;
     // Behind a proxy that terminates TLS, only the browser knows that http://name and https://name differ.
     if (sameOrigin(origin, host) && !foreign) return null;
-    return rejection(
-      403,
+    return httpProblem(
       "foreign-origin",
-      "Origin not allowed",
       `pages from ${quote(origin)} may not call this server; ${originHint(rules, origin, host)}`,
     );
   }
   if (request.upgrade && site !== undefined)
-    return rejection(
-      403,
-      "foreign-origin",
-      "Origin not allowed",
-      "a browser must send Origin with a WebSocket upgrade",
-    );
+    return httpProblem("foreign-origin", "a browser must send Origin with a WebSocket upgrade");
   if (foreign) {
     const navigates =
       (request.method === "GET" || request.method === "HEAD") && headers["sec-fetch-mode"] === "navigate";
     const streams = headers.accept?.includes("text/event-stream") === true;
     if (!navigates || streams || request.upgrade)
-      return rejection(
-        403,
-        "foreign-origin",
-        "Origin not allowed",
-        "pages from other sites may link to this server but not call it",
-      );
+      return httpProblem("foreign-origin", "pages from other sites may link to this server but not call it");
   }
   return null;
 }
@@ -127,10 +115,6 @@ function originHint(rules: AccessRules, origin: string, host: string): string {
   if (name === null)
     return "a page opened from a file or in a sandbox has no origin that can be allowed: serve it over HTTP";
   return `start the server with --allow-origin ${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
-}
-
-function rejection(status: number, slug: string, title: string, detail: string): Problem {
-  return httpProblem({ status, slug, title, detail });
 }
 
 /** Keeps control characters of hostile headers out of responses and logs. */

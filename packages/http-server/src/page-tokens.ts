@@ -109,7 +109,7 @@ export function recordsOnlyRouteDenial(request: FastifyRequest): Problem | null 
 export function notForOrigin(feature: string): Problem {
   const detail = `pages from this origin may only read and write records, and cannot use ${feature}`;
   const hint = "send this request from your backend, or allow the origin with --allow-origin admin:ORIGIN";
-  return httpProblem({ status: 403, slug: "records-only-origin", title: "Not allowed for this origin", detail, hint });
+  return httpProblem("records-only-origin", detail, { hint });
 }
 
 export function pageTokenLiveDenial(identity: Identity, feature: LiveFeature): Problem | null {
@@ -127,11 +127,7 @@ function notForKeys(feature: string): Problem {
 }
 
 function notForPages(feature: string): Problem {
-  return httpProblem({
-    status: 403,
-    slug: "credential-not-allowed",
-    title: "Not allowed with these credentials",
-    detail: `a page token cannot use ${feature}`,
+  return httpProblem("credential-not-allowed", `a page token cannot use ${feature}`, {
     hint: "send this request from your backend, with an API token",
   });
 }

@@ -21,13 +21,11 @@ export function unsupportedPrecondition(request: FastifyRequest): Problem | null
     const declared = request.routeOptions.schema?.headers as { readonly properties?: object } | undefined;
     if (Object.hasOwn(declared?.properties ?? {}, name)) continue;
     if (request.routeOptions.config.preconditions?.some((evaluated) => evaluated === name)) continue;
-    return httpProblem({
-      status: 412,
-      slug: "unsupported-precondition",
-      title: "Unsupported precondition",
-      detail: `this route does not evaluate the ${name} header, so the request was not carried out`,
-      hint: "remove the header to send the request unconditionally",
-    });
+    return httpProblem(
+      "unsupported-precondition",
+      `this route does not evaluate the ${name} header, so the request was not carried out`,
+      { hint: "remove the header to send the request unconditionally" },
+    );
   }
   return null;
 }

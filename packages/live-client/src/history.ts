@@ -1,4 +1,4 @@
-import type { ReadRecord, ReadReply } from "@vitrine/api";
+import { isProblem, type ReadRecord, type ReadReply } from "@vitrine/api";
 import type { ConsumerRecord, HistoryOptions, HistoryPage, LatestOptions, LatestState } from "./browser-types.ts";
 import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
@@ -77,7 +77,7 @@ export async function readLatest<Value>(
       const { problem } = error as Partial<ProblemError>;
       // A subscription waits for a missing topic, and all of its records will be new.
       if (isMissingTopic(error as ProblemError)) return { records: [], cursor: "earliest", scope };
-      if (!problem?.type.endsWith("state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
+      if (!isProblem(problem, "state-loading") || requests === LOADING_REQUESTS_MAX) throw error;
     }
 }
 

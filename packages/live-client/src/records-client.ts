@@ -1,5 +1,5 @@
 /** The part of the browser client that every page needs: subscriptions, history and writes. */
-import { httpProblem, type Problem } from "@vitrine/api";
+import { clientProblem, type Problem } from "@vitrine/api";
 import { baseUrlOf, checkAbsolute } from "./base-url.ts";
 import type {
   ConnectOptions,
@@ -94,7 +94,7 @@ export function openRecordsClient(address: string | undefined, given: ConnectOpt
     const { state, reason } = socket.status;
     if (state !== "refused" || socket.canRenew) return;
     const detail = `the server rejected the connection: ${reason}`;
-    const problem = httpProblem({ status: 0, slug: "connection-refused", title: "Connection rejected", detail });
+    const problem = clientProblem("connection-refused", detail);
     notifyAll([...subscriptions, ...watches], (subscription) => subscription.fail(problem));
   };
   socket.onStatus(({ state, isUnauthorized }) => {

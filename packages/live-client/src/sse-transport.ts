@@ -4,9 +4,9 @@
  */
 import {
   type ClientFrame,
+  clientProblem,
   CLOSE_IDENTITY_CHANGE,
   CLOSE_UNAUTHENTICATED,
-  httpProblem,
   type SubId,
   type WelcomeFrame,
 } from "@vitrine/api";
@@ -25,14 +25,11 @@ const POLL_PAUSE_MS = 2_000;
 /** A timer that is this late may have seen the page's clock jump. */
 const JUMP_MS = 1_500;
 
-const NO_GROUPS = httpProblem({
-  status: 501,
-  slug: "no-groups",
-  title: "Not supported over SSE",
-  detail:
-    "this connection fell back to SSE, which does not support consumer groups; join with " +
+const NO_GROUPS = clientProblem(
+  "no-groups",
+  "this connection fell back to SSE, which does not support consumer groups; join with " +
     "POST /groups/{group}/members and poll",
-});
+);
 
 interface Subscribed {
   readonly isView: boolean;

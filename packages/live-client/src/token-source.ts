@@ -1,5 +1,5 @@
 /** Supplies the bearer token of a client's requests and connections, and renews it halfway through its lifetime. */
-import { httpProblem } from "@vitrine/api";
+import { clientProblem } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
 import type { Token } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
@@ -79,9 +79,7 @@ export class TokenSource {
       this.#renewAtMs = Date.now() + this.#backoff.nextMs();
       if (this.#token !== undefined) return this.#token;
       const detail = `the token callback failed: ${error instanceof Error ? error.message : String(error)}`;
-      throw new ProblemError(
-        httpProblem({ status: 401, slug: "no-token", title: "No token", detail, retriable: true }),
-      );
+      throw new ProblemError(clientProblem("no-token", detail));
     } finally {
       clearTimeout(timer);
     }

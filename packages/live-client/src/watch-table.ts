@@ -1,5 +1,5 @@
 /** Follows a SQL table on the client's connection, and decides whether its rows are current (PC20). */
-import { type ClientFrame, httpProblem, type Problem, type SubId } from "@vitrine/api";
+import { type ClientFrame, clientProblem, type Problem, type SubId } from "@vitrine/api";
 import type { OnTable, TableState, WatchTableOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { type Freshness, type Obstacle, signalReporter, signalsOf, STARTING } from "./freshness.ts";
@@ -214,6 +214,6 @@ class TableSubscription extends Subscription {
 }
 
 function causeOf({ message: detail, since }: Stale): Cause {
-  const error = httpProblem({ status: 0, slug: "stale-table", title: "Stale table", detail, retriable: true });
+  const error = clientProblem("stale-table", detail);
   return { obstacle: since === undefined ? "unavailable" : "query", error };
 }

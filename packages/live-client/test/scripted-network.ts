@@ -193,7 +193,7 @@ export function skippableClock(): (ms: number) => void {
 }
 
 export function problem(status: number, slug = "failed", fields: Partial<Problem> = {}): Problem {
-  return { ...httpProblem({ status, slug, title: slug, detail: slug }), ...fields };
+  return { ...httpProblem("bad-request", slug, { status, title: slug }), type: `/problems/${slug}`, ...fields };
 }
 
 /** A token callback that returns t1, t2, and so on. */

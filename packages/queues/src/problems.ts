@@ -4,11 +4,7 @@ import { counted } from "@vitrine/core";
 import type { SettleResult } from "@vitrine/protocol/types";
 
 export function unknownQueue(queue: string, detail = `queue ${queue} does not exist`): Problem {
-  return httpProblem({
-    status: 404,
-    slug: "unknown-queue",
-    title: "Unknown queue",
-    detail,
+  return httpProblem("unknown-queue", detail, {
     hint:
       `curl -X PUT .../queues/${encodeURIComponent(queue)} creates it; ` +
       `add -d '{"topic":"..."}' for a topic of another name`,
@@ -17,29 +13,25 @@ export function unknownQueue(queue: string, detail = `queue ${queue} does not ex
 }
 
 export function notAQueue(queue: string, groupType: string): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "not-a-queue",
-    title: "Not a queue",
-    detail: `${queue} is the id of a ${groupType} group, and a queue needs a group id of its own`,
-    hint: `use another name, with {"topic":"..."} for the topic; GET /groups/${encodeURIComponent(queue)} shows the group`,
-    extra: { queue },
-  });
+  return httpProblem(
+    "not-a-queue",
+    `${queue} is the id of a ${groupType} group, and a queue needs a group id of its own`,
+    {
+      hint: `use another name, with {"topic":"..."} for the topic; GET /groups/${encodeURIComponent(queue)} shows the group`,
+      extra: { queue },
+    },
+  );
 }
 
 export function invalidReceipt(queue: string): Problem {
-  return httpProblem({
-    status: 422,
-    slug: "invalid-receipt",
-    title: "Invalid receipt",
-    detail: `the receipt is incomplete, or was not issued by queue ${queue}`,
+  return httpProblem("invalid-receipt", `the receipt is incomplete, or was not issued by queue ${queue}`, {
     hint: "use the job's receipt field from the receive response, unchanged",
   });
 }
 
 export function invalidSetting(field: string, detail: string, hint: string): Problem {
   const errors = [{ pointer: `/${field}`, detail }];
-  return httpProblem({ status: 422, slug: "invalid-body", title: "Invalid body", detail, hint, errors });
+  return httpProblem("invalid-body", detail, { hint, errors });
 }
 
 export function tooLong(field: string, length: number, max: number): Problem {
@@ -48,24 +40,19 @@ export function tooLong(field: string, length: number, max: number): Problem {
 }
 
 export function workerBusy(queue: string, running: number): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "worker-busy",
-    title: "Worker busy",
-    detail: `the next job of queue ${queue} may crash its worker and must run alone, but this one is running ${running}`,
-    hint: "finish those jobs, then receive with running=0",
-  });
+  return httpProblem(
+    "worker-busy",
+    `the next job of queue ${queue} may crash its worker and must run alone, but this one is running ${running}`,
+    { hint: "finish those jobs, then receive with running=0" },
+  );
 }
 
 export function tooManyWaiters(queue: string, max: number): Problem {
-  return httpProblem({
-    status: 503,
-    slug: "too-many-waiters",
-    title: "Too many waiters",
-    detail: `${max} receives of this caller are already waiting for jobs of queue ${queue} in this process`,
-    hint: "use fewer long polls, with a larger max",
-    retriable: true,
-  });
+  return httpProblem(
+    "too-many-waiters",
+    `${max} receives of this caller are already waiting for jobs of queue ${queue} in this process`,
+    { hint: "use fewer long polls, with a larger max" },
+  );
 }
 
 export function failedAcknowledgement(receipt: string, problem: Problem): AcknowledgementResult {
@@ -84,39 +71,24 @@ export function settleProblem(status: Exclude<SettleResult["status"], "ok">, job
   const extra = job === null ? {} : { topic: job.topic, partition: job.partition, offset: job.offset };
   switch (status) {
     case "redelivered":
-      return httpProblem({
-        status: 409,
-        slug: "job-redelivered",
-        title: "Job delivered again",
-        detail: `${name} was delivered again after this receipt's lock ended`,
+      return httpProblem("job-redelivered", `${name} was delivered again after this receipt's lock ended`, {
         hint: "extend the lock while the job runs, or receive with a larger lock_ms",
         extra,
       });
     case "completed":
-      return httpProblem({
-        status: 409,
-        slug: "job-completed",
-        title: "Job already complete",
-        detail: `${name} was already accepted, rejected or out of deliveries`,
-        extra,
-      });
+      return httpProblem("job-completed", `${name} was already accepted, rejected or out of deliveries`, { extra });
     case "stale":
-      return httpProblem({
-        status: 410,
-        slug: "stale-receipt",
-        title: "Stale receipt",
-        detail: `${name} is no longer in the queue: the queue was purged, reset or deleted, or the topic was deleted`,
-        extra,
-      });
+      return httpProblem(
+        "stale-receipt",
+        `${name} is no longer in the queue: the queue was purged, reset or deleted, or the topic was deleted`,
+        { extra },
+      );
     case "renewal_disabled":
-      return httpProblem({
-        status: 409,
-        slug: "renewal-disabled",
-        title: "Lock renewal disabled",
-        detail: `the lock of ${name} cannot be extended: the group config share.renew.acknowledge.enable is false`,
-        hint: "set that config to true, or receive with a larger lock_ms",
-        extra,
-      });
+      return httpProblem(
+        "renewal-disabled",
+        `the lock of ${name} cannot be extended: the group config share.renew.acknowledge.enable is false`,
+        { hint: "set that config to true, or receive with a larger lock_ms", extra },
+      );
   }
 }
 
@@ -125,12 +97,10 @@ export function checkCount(queue: string, kind: "open" | "dead", count: number |
   if (max === undefined || (count !== null && count <= max)) return;
   const found = count === null ? `an unknown number of ${kind} jobs` : counted(count, `${kind} job`);
   throwProblem(
-    httpProblem({
-      status: 412,
-      slug: "precondition-failed",
-      title: "Precondition failed",
-      detail: `queue ${queue} has ${found}, but the request allows at most ${max}, so nothing was changed`,
-      hint: `check the queue's counts, then retry with a higher max_${kind}`,
-    }),
+    httpProblem(
+      "precondition-failed",
+      `queue ${queue} has ${found}, but the request allows at most ${max}, so nothing was changed`,
+      { hint: `check the queue's counts, then retry with a higher max_${kind}` },
+    ),
   );
 }

@@ -1,5 +1,12 @@
 /** `vitrine groups list|describe|reset|delete`. */
-import type { GroupDetail, GroupLagReply, GroupSummary, ResetOffsetsBody, ResetOffsetsReply } from "@vitrine/api";
+import {
+  type GroupDetail,
+  type GroupLagReply,
+  type GroupSummary,
+  isProblem,
+  type ResetOffsetsBody,
+  type ResetOffsetsReply,
+} from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { ApiError, type ClusterApi, groupPath, hasStatus, pathSegment } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
@@ -12,7 +19,7 @@ import { type CommonOptions, print, warn } from "./run-command.ts";
 export async function listGroups(api: ClusterApi, options: CommonOptions): Promise<void> {
   // The known groups are printed during an outage too. A 0.6.0 server rejects the parameter.
   const groups = await api.list<GroupSummary>("/groups").catch((error: unknown) => {
-    if (!(error instanceof ApiError) || error.problem.type !== "/problems/list-incomplete") throw error;
+    if (!(error instanceof ApiError) || !isProblem(error.problem, "list-incomplete")) throw error;
     return api.list<GroupSummary>("/groups", { partial: 1 });
   });
   const rows = groups.map((row) => [row.group, row.state, row.type, row.members, row.coordinator]);

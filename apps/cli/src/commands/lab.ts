@@ -1,7 +1,7 @@
 /** `vitrine lab SCENARIO`: runs a failure scenario against a running cluster, through its gateway. */
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import type { LabLine } from "@vitrine/api";
+import { isProblem, type LabLine } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { HttpClient, problemOf } from "@vitrine/live-client";
 import { failCommand } from "@vitrine/app-server/outcome";
@@ -40,9 +40,9 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
   if (response === null)
     return failCommand(`No response from the gateway at ${url}. Check that the cluster is running.`);
   if (!response.ok || response.body === null) {
-    const { detail, hint, type } = problemOf(response.status, await response.text());
-    const remedy = type.endsWith("lab-would-disturb") ? "pass --disturb to run it anyway" : hint;
-    return failCommand(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
+    const problem = problemOf(response.status, await response.text());
+    const remedy = isProblem(problem, "lab-would-disturb") ? "pass --disturb to run it anyway" : problem.hint;
+    return failCommand(`${problem.detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
   }
   const http = new HttpClient({ baseUrl: url, fetch: send });
   process.once("SIGINT", () => {

@@ -2,7 +2,7 @@
  * The signed-in user and their permissions, outside React. A page load belongs to one user: when the session ends or
  * the user changes, the page reloads, so no store, query cache or draft carries over.
  */
-import { FAULTS_HEADER, httpProblem, type SessionReply, type SessionUser, type SignInBody } from "@vitrine/api";
+import { clientProblem, FAULTS_HEADER, type SessionReply, type SessionUser, type SignInBody } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { unreachableReason } from "../url/path-name.ts";
@@ -102,7 +102,7 @@ export async function sessionFetch(input: RequestInfo | URL, init?: RequestInit)
   const segments = typeof input === "string" ? input.split("?", 1)[0]!.split("/") : [];
   const detail = segments.map(unreachableReason).find((reason) => reason !== null);
   if (detail !== undefined)
-    return Response.json(httpProblem({ status: 400, slug: "invalid-name", title: "Unsupported name", detail }), {
+    return Response.json(clientProblem("invalid-name", detail), {
       status: 400,
     });
   const headers = new Headers(init?.headers);

@@ -1,4 +1,4 @@
-import { httpProblem, type Problem, type TopicSerdes } from "@vitrine/api";
+import { clientProblem, type Problem, type TopicSerdes } from "@vitrine/api";
 import { ProblemError, type RecordsGap } from "@vitrine/live-client";
 import { explain } from "../rest/problem-error.ts";
 import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
@@ -166,7 +166,7 @@ export class TailSession {
       return this.#follow();
     }
     this.#status = "failed";
-    this.#problem = httpProblem({ status: 503, slug: "unreadable", title, detail });
+    this.#problem = clientProblem("unreadable", detail, { title });
   }
 
   /** Subscribes to the partitions that have a leader and no subscription. */

@@ -1,4 +1,4 @@
-import { httpProblem } from "@vitrine/api";
+import { clientProblem } from "@vitrine/api";
 import { type CallOptions, HttpClient, ProblemError } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
 import { pointInTimeStore, historicalReason } from "../live/point-in-time.ts";
@@ -43,12 +43,7 @@ function fetchAtPointInTime(input: RequestInfo | URL, init?: RequestInit): Promi
   return sessionFetch(`${url}${url.includes("?") ? "&" : "?"}at=${encodeURIComponent(pointInTime.at)}`, init);
 }
 
-export const IN_THE_PAST = httpProblem({
-  status: 409,
-  slug: "in-the-past",
-  title: "Nothing was changed",
-  detail: historicalReason,
-});
+export const IN_THE_PAST = clientProblem("in-the-past", historicalReason);
 
 function readOnlyResponse(): Response {
   return new Response(JSON.stringify(IN_THE_PAST), {

@@ -1,6 +1,6 @@
 /** The cluster's HTTP API for commands and init files. Failed requests throw an `ApiError` worded for a terminal. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Problem } from "@vitrine/api";
+import { isProblem, type Problem } from "@vitrine/api";
 import { type CallOptions, HttpClient, noResponse, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { RetryPeriod } from "@vitrine/core/running-time";
@@ -59,9 +59,9 @@ function untrustedText(url: string, code: string): string {
 }
 
 /** Whether the address leads to another server, such as the schema registry, or to a path that is not the API's. */
-function isFromElsewhere({ type }: Problem, path: string): boolean {
-  if (type.endsWith("/service-refusal")) return !path.startsWith("/services/");
-  return type.endsWith("/unexpected-answer") || type.endsWith("/unknown-path");
+function isFromElsewhere(problem: Problem, path: string): boolean {
+  if (isProblem(problem, "service-refusal")) return !path.startsWith("/services/");
+  return isProblem(problem, "unexpected-answer", "unknown-path");
 }
 
 export class ClusterApi {

@@ -17,7 +17,7 @@ export function byPartition<Value extends TSchema>(value: Value, options?: TSche
 /** The body of every error response (RFC 9457), with content type application/problem+json. */
 export const ProblemSchema = Type.Object(
   {
-    type: Type.String({ description: "stable identifier of the problem type" }),
+    type: Type.String({ description: "/problems/SLUG: a stable identifier, and the path that explains it" }),
     title: Type.String(),
     status: Type.Integer(),
     detail: Type.String({ description: "what failed and how to fix it" }),

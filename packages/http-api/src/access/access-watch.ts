@@ -65,10 +65,6 @@ function checkFrom(entries: readonly Watched[], start: number): void {
 
 function invalidCredentials(identity: Identity): Problem {
   const state = hasExpired(identity) ? "expired" : "revoked";
-  return httpProblem({
-    status: 401,
-    slug: `credentials-${state}`,
-    title: `Credentials ${state}`,
-    detail: `the credentials ${state === "expired" ? "have expired" : "were revoked"}; reconnect with valid ones`,
-  });
+  const detail = `the credentials ${state === "expired" ? "have expired" : "were revoked"}; reconnect with valid ones`;
+  return httpProblem(`credentials-${state}`, detail);
 }

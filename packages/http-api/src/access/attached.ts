@@ -8,13 +8,7 @@ export function requireCapability<Capability>(
   hint = "this feature requires a Vitrine cluster",
 ): Capability {
   if (capability !== null && capability !== false) return capability;
-  return rejectRequest({
-    status: 501,
-    slug: "attached",
-    title: "Not supported on an attached cluster",
-    detail: `${what}: this gateway is attached to an Apache Kafka cluster`,
-    hint,
-  });
+  return rejectRequest("attached", `${what}: this gateway is attached to an Apache Kafka cluster`, { hint });
 }
 
 /** Reports the outage of a cluster that has never responded, which would otherwise appear empty. */

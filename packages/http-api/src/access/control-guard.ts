@@ -55,15 +55,12 @@ export function createControlGuard(options: GuardOptions, pathPrefix = ""): Cont
       return session !== undefined && sessions.has(session);
     },
     controlProblem() {
-      return httpProblem({
-        status: 401,
-        slug: "token-needed",
-        title: "Start-up token required",
-        detail:
-          "process control requires the token printed at start-up: -H 'Authorization: Bearer TOKEN'; a browser " +
+      return httpProblem(
+        "token-needed",
+        "process control requires the token printed at start-up: -H 'Authorization: Bearer TOKEN'; a browser " +
           "exchanges a ticket for a session, which lasts until the gateway process exits",
-        hint: "to sign in a browser, run vitrine open, or POST /v1/tickets with the token and open /?ticket=TICKET",
-      });
+        { hint: "to sign in a browser, run vitrine open, or POST /v1/tickets with the token and open /?ticket=TICKET" },
+      );
     },
     issueTicket(ttlMs) {
       if (tokenDigest === null) return null;

@@ -67,11 +67,7 @@ export function pageWriteCheck(
   };
 }
 
-const RESERVED_HEADER = httpProblem({
-  status: 403,
-  slug: "reserved-header",
-  title: "Reserved header",
-  detail: `a page cannot set the header ${SENDER_HEADER}`,
+const RESERVED_HEADER = httpProblem("reserved-header", `a page cannot set the header ${SENDER_HEADER}`, {
   hint: "the server adds it if the page token has a subject",
 });
 
@@ -104,11 +100,7 @@ export function keyProblem({ keys, prefixes }: KeyLimit, action: string): Proble
     ...keys.map((key) => `the key ${JSON.stringify(key)}`),
     ...prefixes.map((prefix) => `keys that start with ${JSON.stringify(prefix)}`),
   ];
-  return httpProblem({
-    status: 403,
-    slug: "key-not-allowed",
-    title: "Key not allowed",
-    detail: `this page token cannot ${action}`,
+  return httpProblem("key-not-allowed", `this page token cannot ${action}`, {
     hint: `it is limited to ${allowed.join(", ")}`,
   });
 }

@@ -15,11 +15,5 @@ export function readOnlyProblem(
   action: string,
   hint = "restart Vitrine without --read-only to allow changes",
 ): Problem {
-  return httpProblem({
-    status: 403,
-    slug: "read-only",
-    title: "Cluster is read-only",
-    detail: `${action} is not allowed: this cluster is attached with --read-only`,
-    hint,
-  });
+  return httpProblem("read-only", `${action} is not allowed: this cluster is attached with --read-only`, { hint });
 }

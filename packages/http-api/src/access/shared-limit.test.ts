@@ -2,7 +2,7 @@ import { ANONYMOUS, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { SharedLimit } from "./shared-limit.ts";
 
-const create = () => new SharedLimit(8, { slug: "too-many-tails", title: "Too many tails", detail: "full" });
+const create = () => new SharedLimit(8, "too-many-tails", "full");
 const visitor = (host: string): Principal => ({ type: "User", name: "shop", host, scope: [] });
 
 /** Takes as many slots as the principal may. */

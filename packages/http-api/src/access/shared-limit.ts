@@ -2,25 +2,21 @@
  * A process-wide limit on something that callers keep open. An authenticated caller gets only a share of it, so that
  * one user cannot lock out the others, and one visitor of a page cannot lock out the other visitors.
  */
-import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
+import { httpProblem, type Problem, type ProblemSlug, throwProblem } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import { CallerShares } from "@vitrine/security";
 
-interface LimitText {
-  readonly slug: string;
-  readonly title: string;
-  /** For the process-wide limit. */
-  readonly detail: string;
-}
-
 export class SharedLimit {
   readonly #max: number;
-  readonly #text: LimitText;
+  readonly #slug: ProblemSlug;
+  readonly #detail: string;
   readonly #shares = new CallerShares();
 
-  constructor(max: number, text: LimitText) {
+  /** `detail` describes the process-wide limit. */
+  constructor(max: number, slug: ProblemSlug, detail: string) {
     this.#max = max;
-    this.#text = text;
+    this.#slug = slug;
+    this.#detail = detail;
   }
 
   get open(): number {
@@ -29,8 +25,8 @@ export class SharedLimit {
 
   /** null if the principal may open one more. */
   problemFor(principal: Principal): Problem | null {
-    const problem = (detail: string) => httpProblem({ ...this.#text, status: 503, detail, retriable: true });
-    if (this.open >= this.#max) return problem(this.#text.detail);
+    const problem = (detail: string) => httpProblem(this.#slug, detail);
+    if (this.open >= this.#max) return problem(this.#detail);
     const full = this.#shares.exhaustedShare(principal, this.#max);
     return full ? problem(`${full.holder} already has ${full.max} open in this process; close some first`) : null;
   }

@@ -28,13 +28,13 @@ export function arrayBodySplitter(charset: string | null): BodySplitter<FileLine
 function elementsOf(json: Uint8Array): FileLine[] {
   if (json[0] !== OPEN_BRACKET) {
     const detail = "split=array requires a JSON array; wrap the value in [], or remove the parameter";
-    rejectRequest({ status: 422, slug: "not-an-array", title: "Not an array", detail });
+    rejectRequest("not-an-array", detail);
   }
   const elements: FileLine[] = [];
   walkArray(json, 0, json.length, ({ start, end }) => {
     if (elements.push({ line: elements.length + 1, bytes: json.subarray(start, end) }) <= ELEMENTS_MAX) return;
     const detail = `the array has more than ${ELEMENTS_MAX} elements; send smaller arrays, or application/x-ndjson`;
-    rejectRequest({ status: 413, slug: "body-too-large", title: "Body too large", detail });
+    rejectRequest("body-too-large", detail);
   });
   return elements;
 }

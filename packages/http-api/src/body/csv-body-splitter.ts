@@ -9,12 +9,7 @@ import { rejectingFileErrors } from "./text-encoding.ts";
 const LINE_BREAKS_HINT =
   "the text has no line break; curl -d @FILE strips them: send the file with --data-binary @FILE, or with -X POST -T FILE";
 
-const NO_ROWS = httpProblem({
-  status: 422,
-  slug: "no-records",
-  title: "No records",
-  detail: "the CSV has a header line but no rows",
-});
+const NO_ROWS = httpProblem("no-records", "the CSV has a header line but no rows");
 
 export function csvBodySplitter(options: CsvOptions): BodySplitter<CsvRecord | FileError> {
   const reader = rejectingFileErrors(() => new CsvReader(options));

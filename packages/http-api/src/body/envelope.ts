@@ -337,14 +337,7 @@ class EnvelopeReader {
 export function invalidEnvelope(pointer: string, detail: string, hint?: string): ProblemError {
   const error: FieldError = hint === undefined ? { pointer, detail } : { pointer, detail, hint };
   return new ProblemError(
-    httpProblem({
-      status: 422,
-      slug: "invalid-envelope",
-      title: "Invalid record envelope",
-      detail: `${pointer === "" ? "the body" : pointer} ${detail}`,
-      hint,
-      errors: [error],
-    }),
+    httpProblem("invalid-envelope", `${pointer === "" ? "the body" : pointer} ${detail}`, { hint, errors: [error] }),
   );
 }
 

@@ -74,12 +74,7 @@ async function readJson(request: FastifyRequest): Promise<unknown> {
   const { raw, routeOptions, server } = request;
   const type = mediaType(raw.headers["content-type"]);
   if (!JSON_TYPES.has(type.name))
-    rejectRequest({
-      status: 415,
-      slug: "unsupported-media-type",
-      title: "Unsupported media type",
-      detail: `this endpoint accepts application/json, not ${JSON.stringify(type.name)}`,
-    });
+    rejectRequest("unsupported-media-type", `this endpoint accepts application/json, not ${JSON.stringify(type.name)}`);
   const idleMs = routeOptions.config.bodyIdleMs ?? server.context.limits.bufferedBodyIdleMs;
   const bytes = await readBody(raw, { bytesMax: routeOptions.bodyLimit, idleMs });
   if (bytes.length === 0) return emptyBody(request);

@@ -152,30 +152,20 @@ export async function readBody(
     for await (const chunk of bodyChunks(request, limits)) chunks.push(chunk);
   } catch (error) {
     if (!(error instanceof IncompleteBodyError)) throw error;
-    throwProblem(
-      httpProblem({
-        status: 400,
-        slug: "body-cut",
-        title: "Incomplete body",
-        detail: `${error.message}; no changes were made`,
-        retriable: error.retriable,
-      }),
-      { connection: "close" },
-    );
+    throwProblem(httpProblem("body-cut", `${error.message}; no changes were made`, { retriable: error.retriable }), {
+      connection: "close",
+    });
   }
   return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
 }
 
 function tooLarge(bytesMax: number): never {
   throwProblem(
-    httpProblem({
-      status: 413,
-      slug: "body-too-large",
-      title: "Body too large",
-      detail:
-        `a buffered body is limited to ${bytesMax} bytes after decompression; stream many records as ` +
+    httpProblem(
+      "body-too-large",
+      `a buffered body is limited to ${bytesMax} bytes after decompression; stream many records as ` +
         "application/x-ndjson, or as text/plain with split=lines, which have no total limit",
-    }),
+    ),
     { connection: "close" },
   );
 }
@@ -231,12 +221,10 @@ function decoderOf(coding: string): Transform {
 
 function unsupportedCoding(coding: string): never {
   throwProblem(
-    httpProblem({
-      status: 415,
-      slug: "unsupported-coding",
-      title: "Unsupported content coding",
-      detail: `Content-Encoding ${JSON.stringify(coding)} is not supported; use gzip, deflate, br or zstd`,
-    }),
+    httpProblem(
+      "unsupported-coding",
+      `Content-Encoding ${JSON.stringify(coding)} is not supported; use gzip, deflate, br or zstd`,
+    ),
     { "accept-encoding": "gzip, deflate, br, zstd" },
   );
 }

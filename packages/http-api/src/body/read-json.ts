@@ -46,11 +46,7 @@ export function syntaxProblem(bytes: Uint8Array, error: JsonSyntaxError, firstLi
   const hint = notUtf8 === -1 ? (formHint(bytes) ?? error.hint) : ENCODING_HINT;
   const { line, column } = lineAndColumn(bytes, at);
   const position = { line: firstLine + line - 1, column };
-  return httpProblem({
-    status: 400,
-    slug: "invalid-json",
-    title: "Invalid JSON",
-    detail: `${message} (byte ${at}, line ${position.line}, column ${position.column})`,
+  return httpProblem("invalid-json", `${message} (byte ${at}, line ${position.line}, column ${position.column})`, {
     hint,
     extra: { byte: at, ...position },
   });

@@ -2,20 +2,6 @@
 import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import * as files from "@vitrine/formats/files";
 
-const STATUSES: Readonly<Record<files.FileErrorKind, readonly [status: number, title: string]>> = {
-  "not-utf-8": [400, "Not UTF-8"],
-  "wrong-encoding": [400, "Encoding mismatch"],
-  "unsupported-charset": [415, "Unsupported encoding"],
-  "record-too-large": [413, "Record too large"],
-  "array-in-lines": [400, "JSON document instead of NDJSON"],
-  "invalid-csv": [400, "Invalid CSV"],
-  "unclear-csv": [422, "Ambiguous CSV"],
-  "column-names": [422, "Missing or duplicate column names"],
-  "unknown-column": [422, "Unknown column"],
-  "wrong-cell-count": [422, "Wrong number of CSV cells"],
-  "column-type": [422, "Unclear column type"],
-};
-
 const spell: files.OptionSpelling = (option, value) =>
   option === "charset" || option === "header"
     ? `Content-Type: ${option === "header" ? "text/csv" : "..."}; ${option}=${value}`
@@ -29,9 +15,8 @@ const OTHER_FIXES: Partial<Record<files.FileErrorKind, string>> = {
 export const ENCODING_HINT = files.encodingFix(spell) + OTHER_FIXES["not-utf-8"]!;
 
 export function fileProblem({ kind, line, message, fix }: files.FileError): Problem {
-  const [status, title] = STATUSES[kind];
   const hint = fix(spell) + (OTHER_FIXES[kind] ?? "");
-  return httpProblem({ status, slug: kind, title, detail: message, hint, extra: line === null ? {} : { line } });
+  return httpProblem(kind, message, { hint, extra: line === null ? {} : { line } });
 }
 
 /** Throws the problem of a `FileError`. */

@@ -11,7 +11,7 @@ import type { Envelope } from "../body/envelope.ts";
 export type Condition = RecordVersion | "no-value";
 
 export function rejectCondition(detail: string, hint: string): never {
-  rejectRequest({ status: 422, slug: "invalid-condition", title: "Invalid condition", detail, hint });
+  rejectRequest("invalid-condition", detail, { hint });
 }
 
 /** Undefined for an unconditional write. */

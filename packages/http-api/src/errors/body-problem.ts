@@ -28,11 +28,7 @@ export function bodyProblem(schema: object, violations: readonly SchemaViolation
       errors.push({ pointer: violation.instancePath, detail: violation.message });
   }
   const first: FieldError = errors[0] ?? { pointer: "", detail: "does not match the schema" };
-  return httpProblem({
-    status: 422,
-    slug: "invalid-body",
-    title: "Invalid body",
-    detail: `${first.pointer === "" ? "the body" : first.pointer} ${first.detail}`,
+  return httpProblem("invalid-body", `${first.pointer === "" ? "the body" : first.pointer} ${first.detail}`, {
     hint: first.hint,
     errors,
   });
@@ -40,12 +36,7 @@ export function bodyProblem(schema: object, violations: readonly SchemaViolation
 
 /** In an object with fixed fields, these names can only be an attempt at prototype pollution. */
 function forbiddenMember(name: string) {
-  return httpProblem({
-    status: 400,
-    slug: "forbidden-member",
-    title: "Forbidden field",
-    detail: `the field ${JSON.stringify(name)} is not allowed`,
-  });
+  return httpProblem("forbidden-member", `the field ${JSON.stringify(name)} is not allowed`);
 }
 
 /** The fields of the object at a path such as `#/properties/acls/items`. */

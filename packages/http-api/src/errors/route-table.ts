@@ -58,25 +58,20 @@ export class RouteTable {
     const allow = this.methodsOf(path);
     if (allow.includes(request.method) && FILE_PATH.test(path)) {
       const detail = `the file ${JSON.stringify(path.slice(0, 200))} is not part of this build; reload the page`;
-      return [httpProblem({ status: 404, slug: "unknown-file", title: "Unknown file", detail }), {}];
+      return [httpProblem("unknown-file", detail), {}];
     }
     if (allow.length > 0) {
       const list = allow.join(", ");
       const detail = `${path} does not support ${request.method}; use ${list}`;
       const hint = keyDeletionHint(request.method, path) ?? this.#methodHint(path, request.method, allow);
-      const problem = { status: 405, slug: "method-not-allowed", title: "Method not allowed", detail };
-      return [httpProblem(hint === null ? problem : { ...problem, hint }), { allow: list }];
+      return [httpProblem("method-not-allowed", detail, { hint: hint ?? undefined }), { allow: list }];
     }
     const word = path.split("/").find((part) => part !== "" && part !== "v1") ?? "";
     const near = closest(word, this.#leadingSegments);
     const first = near === undefined || near === word ? "GET / lists the endpoints" : `did you mean /${near}?`;
     const patterns = this.#routes.map(({ segments }) => segments);
     return [
-      httpProblem({
-        status: 404,
-        slug: "unknown-path",
-        title: "Unknown path",
-        detail: `no endpoint exists at ${JSON.stringify(path.slice(0, 200))}`,
+      httpProblem("unknown-path", `no endpoint exists at ${JSON.stringify(path.slice(0, 200))}`, {
         hint: keyDeletionHint(request.method, path) ?? pathHint(path, patterns) ?? first,
       }),
       {},

@@ -9,17 +9,13 @@ export function toProblem(error: unknown): Problem {
   const known = error as { readonly statusCode?: number; readonly code?: string; readonly message?: string };
   const status = known.statusCode ?? 500;
   if (status >= 400 && status < 500 && typeof known.code === "string" && known.code.startsWith("FST_"))
-    return httpProblem({
+    return httpProblem("bad-request", known.message ?? "the request is malformed", {
       status,
-      slug: known.code.slice(4).toLowerCase().replaceAll("_", "-"),
       title: STATUS_CODES[status] ?? "Bad request",
-      detail: known.message ?? "the request is malformed",
     });
-  return httpProblem({
-    status: 500,
-    slug: "internal-error",
-    title: "Internal error",
-    detail: "the server failed while processing the request; search its log for this instance id",
-    sideEffects: "possible",
-  });
+  return httpProblem(
+    "internal-error",
+    "the server failed while processing the request; search its log for this instance id",
+    { sideEffects: "possible" },
+  );
 }

@@ -66,11 +66,7 @@ function unreachable({ id }: BrokerInfo, relation: Relation) {
 }
 
 function responseLost({ id }: BrokerInfo, relation: Relation) {
-  return httpProblem({
-    status: 502,
-    slug: "answer-lost",
-    title: "Response lost",
-    detail: `broker ${id}, which ${relation}, received the request but did not respond`,
+  return httpProblem("answer-lost", `broker ${id}, which ${relation}, received the request but did not respond`, {
     sideEffects: "possible",
     hint: relation === "hosts this member" ? "poll again; uncommitted records are redelivered" : "retry the request",
   });

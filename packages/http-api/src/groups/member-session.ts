@@ -64,13 +64,11 @@ const KEEP_ALIVE_MS = 500;
 const LOST = "the member lost this partition in a rebalance";
 const DELETED = "the topic was deleted after the member read it";
 
-const OVERTAKEN = httpProblem({
-  status: 409,
-  slug: "commit-overtaken",
-  title: "Commit overtaken",
-  detail: "nothing was committed, because the member polled again while this commit was in progress",
-  hint: "wait for a commit before the next poll, or name the offsets",
-});
+const OVERTAKEN = httpProblem(
+  "commit-overtaken",
+  "nothing was committed, because the member polled again while this commit was in progress",
+  { hint: "wait for a commit before the next poll, or name the offsets" },
+);
 
 const gapKey = (reason: Gap["reason"], at: TopicPartition) => `${reason} ${partitionId(at)}`;
 

@@ -18,11 +18,11 @@ const DEPARTED_MAX = 1_000;
 
 /** Counts the members that this process hosts across all callers. */
 export function memberLimit(): SharedLimit {
-  return new SharedLimit(MEMBERS_MAX, {
-    slug: "too-many-members",
-    title: "Too many members",
-    detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
-  });
+  return new SharedLimit(
+    MEMBERS_MAX,
+    "too-many-members",
+    `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
+  );
 }
 
 /**

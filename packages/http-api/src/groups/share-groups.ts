@@ -26,13 +26,11 @@ export async function explainShareGroups(error: Error, request: FastifyRequest):
   if (group === undefined || !OTHER_TYPE_ERRORS.has(expectedProblem(error)?.kafka_error)) throw error;
   if ((await findShareGroup(request.admin, group)) === null) throw error;
   throwProblem(
-    httpProblem({
-      status: 409,
-      slug: "share-group",
-      title: "Share group",
-      detail: `${group} is a share group, which has no committed offsets and no consumer group members`,
-      hint: `use GET ${queuePath(group)} for its lag, and POST ${queuePath(group)}/receive for its records`,
-    }),
+    httpProblem(
+      "share-group",
+      `${group} is a share group, which has no committed offsets and no consumer group members`,
+      { hint: `use GET ${queuePath(group)} for its lag, and POST ${queuePath(group)}/receive for its records` },
+    ),
   );
 }
 

@@ -43,12 +43,7 @@ function decodeAttribute(name: string, value: string): string {
     try {
       return decodeURIComponent(encoded);
     } catch {
-      return rejectRequest({
-        status: 400,
-        slug: "invalid-attribute",
-        title: "Invalid CloudEvents attribute",
-        detail: `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`,
-      });
+      return rejectRequest("invalid-attribute", `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`);
     }
   });
 }
@@ -98,5 +93,5 @@ export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uin
 }
 
 function invalidBatch(detail: string) {
-  return httpProblem({ status: 422, slug: "invalid-batch", title: "Invalid CloudEvents batch", detail });
+  return httpProblem("invalid-batch", detail);
 }

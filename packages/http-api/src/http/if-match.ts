@@ -35,11 +35,7 @@ export function checkIfMatch(request: FastifyRequest, current: string | null, wh
     current === null
       ? `${what} do not exist, but If-Match requires ${wanted}`
       : `${what} have changed and no longer match ${wanted}`;
-  rejectRequest({
-    status: 412,
-    slug: "precondition-failed",
-    title: "Precondition failed",
-    detail,
+  rejectRequest("precondition-failed", detail, {
     hint: "read the current state, then retry with the new ETag",
     extra: { etag: current },
   });

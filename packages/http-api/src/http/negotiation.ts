@@ -13,10 +13,8 @@ export function negotiate<Type extends string>(
 ): Type {
   const type = acceptedType(header, offered, override);
   if (type !== undefined) return type;
-  return rejectRequest({
-    status: 406,
-    slug: "not-acceptable",
-    title: "Not acceptable",
-    detail: `this endpoint returns ${offered.join(", ")}, but the request accepts only ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
-  });
+  return rejectRequest(
+    "not-acceptable",
+    `this endpoint returns ${offered.join(", ")}, but the request accepts only ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
+  );
 }

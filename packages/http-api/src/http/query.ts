@@ -105,14 +105,7 @@ export function parameterProblem(errors: readonly FieldError[], kafka?: ErrorNam
   const first = errors[0]!;
   const detail = `${first.pointer} ${first.detail}${errors.length > 1 ? `, and ${errors.length - 1} more` : ""}`;
   if (kafka !== undefined && errors.length === 1) return kafkaProblem(kafka, detail, { status: 422, errors });
-  return httpProblem({
-    status: 422,
-    slug: "invalid-parameter",
-    title: "Invalid parameter",
-    detail,
-    hint: first.hint,
-    errors,
-  });
+  return httpProblem("invalid-parameter", detail, { hint: first.hint, errors });
 }
 
 /** Fails the request with 422 for one invalid parameter or header. */

@@ -35,7 +35,7 @@ export function isUpgrade(request: IncomingMessage, pathPrefix: string): boolean
 export function misplacedWebSocket(request: RequestLine): Problem | null {
   if (!offersWebSocket(request) || isWebSocketPath(request)) return null;
   const detail = `no WebSocket endpoint exists at ${JSON.stringify(pathOf(request).slice(0, 100))}; use ${WS_PATHS[0]}`;
-  return httpProblem({ status: 404, slug: "unknown-path", title: "Unknown path", detail });
+  return httpProblem("unknown-path", detail);
 }
 
 function isWebSocketPath(request: RequestLine): boolean {

@@ -41,7 +41,7 @@ export async function readKey(
   const [record] = await inFormat(context, topic.name, "auto", [stored]);
   if (record!.schemaError !== undefined) {
     const detail = `the value of key ${JSON.stringify(key)} in ${topic.name} cannot be decoded: ${record!.schemaError}`;
-    rejectRequest({ status: 409, slug: "schema-mismatch", title: "The value does not match its schema", detail });
+    rejectRequest("schema-mismatch", detail);
   }
   const version = { topicId: topic.topicId, partition, offset: stored.offset, leaderEpoch: stored.leaderEpoch };
   return { record: record!, value: record!.value!, version, tag: formatVersion(version) };
@@ -79,11 +79,12 @@ export async function valueAsStored(
 /** The text `1234` would be stored as four bytes, which a SQL table with an INT key reads as 825373492. */
 export async function rejectTypedKeys(context: RequestContext, topic: string): Promise<void> {
   if (!hasSerde(await context.declaredSerdes(topic), "key")) return;
-  rejectRequest({
-    status: 409,
-    slug: "schema-mismatch",
-    title: "The keys are not text",
-    detail: `SQL declares the keys of ${topic} as binary numbers or windows, which a key in a URL cannot name`,
-    hint: "use SELECT and INSERT, or declare the table with a STRING key or KEY_FORMAT = 'JSON'",
-  });
+  rejectRequest(
+    "schema-mismatch",
+    `SQL declares the keys of ${topic} as binary numbers or windows, which a key in a URL cannot name`,
+    {
+      title: "The keys are not text",
+      hint: "use SELECT and INSERT, or declare the table with a STRING key or KEY_FORMAT = 'JSON'",
+    },
+  );
 }

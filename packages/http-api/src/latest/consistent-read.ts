@@ -174,12 +174,9 @@ function stateAfter(stable: Positions, entries: readonly Entry[]): LatestState {
 }
 
 function rejectLongScan({ name }: TopicInfo, partition: number, offsets: number): never {
-  return rejectRequest({
-    status: 503,
-    slug: "transaction-open",
-    title: "Transaction still open",
-    detail: `${offsets} offsets behind an open transaction in ${name}-${partition} could not be read in time`,
-    hint: "retry when the transaction has ended; GET /transactions lists it",
-    retriable: true,
-  });
+  return rejectRequest(
+    "transaction-open",
+    `${offsets} offsets behind an open transaction in ${name}-${partition} could not be read in time`,
+    { hint: "retry when the transaction has ended; GET /transactions lists it" },
+  );
 }

@@ -161,5 +161,5 @@ async function inTurns<Result>(work: Generator<void, Result>): Promise<Result> {
 
 export function rejectLoading(reason: string): never {
   const detail = `${reason}; repeat the request to continue`;
-  return rejectRequest({ status: 503, slug: "state-loading", title: "State still loading", detail, retriable: true });
+  return rejectRequest("state-loading", detail);
 }

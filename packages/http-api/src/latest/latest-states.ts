@@ -57,7 +57,7 @@ export class LatestStates implements ReaderHost {
     const detail =
       `the latest records of ${query.topic.name} take more than ${this.limits.tableBytes} bytes; select fewer with ` +
       "key_prefix or partitions, or subscribe from earliest";
-    return rejectRequest({ status: 422, slug: "state-too-large", title: "State too large", detail });
+    return rejectRequest("state-too-large", detail);
   }
 
   makeRoom(): void {
@@ -67,7 +67,7 @@ export class LatestStates implements ReaderHost {
       if (bytes > totalBytes && this.#dropIfIdle(name)) bytes -= READER_BYTES + reader.sizeBytes;
     if (bytes <= totalBytes) return;
     const detail = `the states that are being read take more than ${totalBytes} bytes together; retry later`;
-    rejectRequest({ status: 503, slug: "too-many-states", title: "Too many states", detail, retriable: true });
+    rejectRequest("too-many-states", detail);
   }
 
   async #readTable({ engine, scope }: Source, query: LatestQuery) {

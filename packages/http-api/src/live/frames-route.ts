@@ -63,7 +63,7 @@ function exchange(
   const { frames, caller } = request.body;
   if (frames.some((frame) => "group" in frame)) {
     const detail = "consumer groups need a WebSocket; without one, join with POST /groups/{group}/members and poll";
-    rejectRequest({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });
+    rejectRequest("invalid-frame", detail);
   }
   const release = host.gate.take(request.principal);
   const stream = new StreamReply(request, reply, "text/event-stream");

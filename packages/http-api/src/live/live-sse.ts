@@ -71,11 +71,11 @@ const EventsReply = new ByMediaType({
 export const viewRoutes: FastifyPluginAsyncTypebox<{ readonly past: PastViews }> = async (app, { past }) => {
   const { context } = app;
   const streamsMax = Math.min(STREAMS_MAX, context.limits.tailsMax);
-  const streams = new SharedLimit(streamsMax, {
-    slug: "too-many-streams",
-    title: "Too many streams",
-    detail: `this process has reached its limit of ${streamsMax} live streams; retry later or use the WebSocket`,
-  });
+  const streams = new SharedLimit(
+    streamsMax,
+    "too-many-streams",
+    `this process has reached its limit of ${streamsMax} live streams; retry later or use the WebSocket`,
+  );
   const parts = { context, past, streams };
   app.get("/live", {
     schema: {

@@ -99,16 +99,14 @@ function upgradeProblem({ headers, principal }: FastifyRequest, sockets: SharedL
   const offered = (headers["sec-websocket-protocol"] ?? "").split(",").map((name) => name.trim());
   if (!offered.includes(WS_SUBPROTOCOL)) {
     const detail = `this endpoint requires the subprotocol ${WS_SUBPROTOCOL}; send it in Sec-WebSocket-Protocol`;
-    return httpProblem({ status: 400, slug: "unknown-subprotocol", title: "Unknown subprotocol", detail });
+    return httpProblem("unknown-subprotocol", detail);
   }
   return sockets.problemFor(principal);
 }
 
 function upgradeNeeded(): Problem {
-  return httpProblem({
-    status: 426,
-    slug: "upgrade-needed",
-    title: "Upgrade required",
-    detail: `/v1/ws is a WebSocket endpoint (subprotocol ${WS_SUBPROTOCOL}); POST /v1/frames takes the same frames over plain HTTP`,
-  });
+  return httpProblem(
+    "upgrade-needed",
+    `/v1/ws is a WebSocket endpoint (subprotocol ${WS_SUBPROTOCOL}); POST /v1/frames takes the same frames over plain HTTP`,
+  );
 }

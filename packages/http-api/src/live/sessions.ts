@@ -37,18 +37,18 @@ export function serveSessions(
   const sessions = new Set<Session>();
   const { subscribersMax, advice } = processCapacity();
   const { socketsMax = subscribersMax } = options;
-  const sockets = new SharedLimit(socketsMax, {
-    slug: "too-many-sockets",
-    title: "Too many sockets",
-    detail: `this process has reached its limit of ${socketsMax} WebSockets; retry later, or ${advice}`,
-  });
+  const sockets = new SharedLimit(
+    socketsMax,
+    "too-many-sockets",
+    `this process has reached its limit of ${socketsMax} WebSockets; retry later, or ${advice}`,
+  );
   gaugesIn(context)("vitrine_http_open_websockets", "Open WebSocket connections", () => sockets.open);
   const subscriptionsMax = options.subscriptionsMax ?? subscribersMax * SUBSCRIPTIONS_PER_SOCKET;
-  const subscriptions = new SharedLimit(subscriptionsMax, {
-    slug: "too-many-subscriptions",
-    title: "Too many subscriptions",
-    detail: `this process has reached its limit of ${subscriptionsMax} subscriptions; retry later, or ${advice}`,
-  });
+  const subscriptions = new SharedLimit(
+    subscriptionsMax,
+    "too-many-subscriptions",
+    `this process has reached its limit of ${subscriptionsMax} subscriptions; retry later, or ${advice}`,
+  );
   gaugesIn(context)("vitrine_http_open_subscriptions", "Open record subscriptions", () => subscriptions.open);
   const { unsent } = app;
   gaugesIn(context)("vitrine_http_websocket_unsent_bytes", "Data that waits for slow readers", () => unsent.total);

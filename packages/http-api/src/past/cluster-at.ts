@@ -59,13 +59,10 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
   const history = requireCapability(engine.history, "cluster history is not available to Kafka clients");
   const [first, last] = [history.first(), history.last()];
   if (first === null || last === null)
-    return rejectRequest({
-      status: 503,
-      slug: "no-history",
-      title: "No history",
-      detail: "cluster history is unavailable because this process has not read the metadata log yet",
-      retriable: true,
-    });
+    return rejectRequest(
+      "no-history",
+      "cluster history is unavailable because this process has not read the metadata log yet",
+    );
   const found = resolveAt(history, at, last);
   return found ?? throwProblem(beforeHistory(first));
 }
@@ -95,26 +92,16 @@ function timeOf(text: string, nowMs: number): number | null {
 }
 
 function notYet(detail: string) {
-  return httpProblem({
-    status: 422,
-    slug: "not-yet",
-    title: "After the end of history",
-    detail,
-    hint: "omit at to get the current state",
-  });
+  return httpProblem("not-yet", detail, { hint: "omit at to get the current state" });
 }
 
 /** An earlier time is an error, because the nearest retained state could be wrong for it. */
 function beforeHistory({ offset, timestampMs }: HistoryPoint) {
   const since = new Date(timestampMs).toISOString();
-  return httpProblem({
-    status: 410,
-    slug: "before-history",
-    title: "Before the start of history",
-    detail:
-      `cluster history starts at ${since} (metadata offset ${offset}); earlier times predate the cluster or were ` +
+  return httpProblem(
+    "before-history",
+    `cluster history starts at ${since} (metadata offset ${offset}); earlier times predate the cluster or were ` +
       "removed by a snapshot",
-    hint: `the earliest available point is at=${offset}`,
-    extra: { first: { at: offset, ts: timestampMs } },
-  });
+    { hint: `the earliest available point is at=${offset}`, extra: { first: { at: offset, ts: timestampMs } } },
+  );
 }

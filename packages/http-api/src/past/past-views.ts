@@ -37,10 +37,8 @@ export function pastRows(view: ViewSpec, rows: readonly Row[]): readonly Row[] {
 }
 
 function noHistory(what: string) {
-  return httpProblem({
-    status: 422,
-    slug: "not-kept",
-    title: "No history for this view",
-    detail: `no history is stored for ${what}; history covers brokers, topics, partitions and settings`,
-  });
+  return httpProblem(
+    "not-kept",
+    `no history is stored for ${what}; history covers brokers, topics, partitions and settings`,
+  );
 }

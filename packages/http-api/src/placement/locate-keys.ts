@@ -15,8 +15,6 @@ const LISTED_PARTITIONS_MAX = 10;
 /** For all partitions together, and half of what `KeyStates` accepts. */
 const QUERY_BYTES_MAX = 8 << 20;
 
-export const LOOKUP_FAILED = { slug: "key-lookup-failed", title: "Key lookup failed" };
-
 export interface Lookup {
   readonly engine: Engine;
   readonly topic: TopicInfo;
@@ -128,7 +126,7 @@ async function acrossElection(
 
 function unavailable(detail: string): Problem {
   const hint = "retry later, or specify the partition";
-  return httpProblem({ ...LOOKUP_FAILED, status: 503, detail, hint, retriable: true });
+  return httpProblem("key-lookup-failed", detail, { hint });
 }
 
 function listOf(partitions: readonly number[]): string {

@@ -6,14 +6,13 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
 import { keyText } from "./key-text.ts";
-import { LOOKUP_FAILED, mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";
+import { mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";
 import { type Holders, type Placed, type Placement, placeRecords } from "./place-records.ts";
 
-const HAS_SEQUENCE = httpProblem({
-  ...LOOKUP_FAILED,
+const HAS_SEQUENCE = httpProblem("key-lookup-failed", "Producer-Seq applies to one partition", {
   status: 422,
-  detail: "Producer-Seq applies to one partition",
   hint: "specify the partition",
+  retriable: false,
 });
 
 export interface PlacementCaller {
@@ -158,7 +157,11 @@ export async function planPlacement(
 
 function lacksRead({ name }: TopicInfo): Problem {
   const detail = `finding it requires READ on topic ${name}`;
-  return httpProblem({ ...LOOKUP_FAILED, status: 403, detail, hint: "grant READ, or specify the partition" });
+  return httpProblem("key-lookup-failed", detail, {
+    status: 403,
+    hint: "grant READ, or specify the partition",
+    retriable: false,
+  });
 }
 
 function notWritten(cause: Problem): Problem {

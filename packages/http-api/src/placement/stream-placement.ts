@@ -11,13 +11,8 @@ import {
 } from "./placement-plan.ts";
 
 const ALLOWANCE_MS = 30_000;
-const OBSTACLE = httpProblem({
-  status: 503,
-  slug: "key-lookup-failed",
-  title: "Key lookup failed",
-  detail: "this stream has used up its time for key lookups",
+const OBSTACLE = httpProblem("key-lookup-failed", "this stream has used up its time for key lookups", {
   hint: "send the remaining records in another request",
-  retriable: true,
 });
 
 /** Plans a stream chunk by chunk. On Apache Kafka each may cost a scan, so their total time is limited (TB6). */

@@ -48,11 +48,7 @@ export const problemRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { m
       monitor?.watch()();
       const finding =
         monitor?.find(id, engine.visibility) ??
-        rejectRequest({
-          status: 404,
-          slug: "unknown-problem",
-          title: "Unknown problem",
-          detail: `there is no problem with the id ${id}; it may have cleared`,
+        rejectRequest("unknown-problem", `there is no problem with the id ${id}; it may have cleared`, {
           hint: "GET /cluster/problems lists the current problems",
         });
       const { type, name } = finding.resource;
@@ -64,15 +60,13 @@ export const problemRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { m
       const topics = engine.losses?.list().filter(({ topic }) => names.has(topic)) ?? [];
       const isOffline = topics.some(({ losses }) => losses.some(({ state }) => state === "offline"));
       if (isOffline || !isDismissible(finding))
-        rejectRequest({
-          status: 409,
-          slug: "not-dismissible",
-          title: "Problem cannot be dismissed",
-          detail: finding.losses
+        rejectRequest(
+          "not-dismissible",
+          finding.losses
             ? "a loss cannot be dismissed while it keeps a partition offline"
             : `a problem of the kind ${finding.kind} clears only when it is repaired`,
-          hint: asAdvice(finding.nextStep).text,
-        });
+          { hint: asAdvice(finding.nextStep).text },
+        );
       if (topics.length > 0) await dismissLosses(request, topics);
       const discardedIn = new Set(finding.discardedIn);
       const discarded = engine.discards?.list().filter(({ topicId }) => discardedIn.has(topicId)) ?? [];

@@ -307,7 +307,7 @@ export class StreamRun<Piece> {
   #streamProblem(error: unknown): Problem {
     const problem = expectedProblem(error);
     if (problem !== null) return this.#afterRecords(problem);
-    if (error instanceof IncompleteBodyError) return this.#ended(400, "body-cut", "Incomplete body", error.message);
+    if (error instanceof IncompleteBodyError) return this.#bodyCut(error.message);
     throw error;
   }
 
@@ -318,10 +318,10 @@ export class StreamRun<Piece> {
     return { ...problem, detail, side_effects: "applied" };
   }
 
-  #ended(status: number, slug: string, title: string, what: string): Problem {
+  #bodyCut(what: string): Problem {
     const none = this.records === 0;
     const detail = `${what}; ${none ? "no records preceded it" : "the preceding records were produced as their receipts show"}`;
-    return httpProblem({ status, slug, title, detail, sideEffects: none ? "none" : "applied" });
+    return httpProblem("body-cut", detail, { sideEffects: none ? "none" : "applied" });
   }
 }
 

@@ -129,11 +129,11 @@ export class SessionQueues {
     const unsentBytes = this.#connection.bufferedAmount;
     if (unsentBytes <= UNSENT_BYTES_MAX && this.#connection.roomBytes > 0) return;
     const detail = `the client has not read ${unsentBytes} bytes of earlier frames; read them, then receive again`;
-    throwProblem(httpProblem({ status: 429, slug: "unread-frames", title: "Unread frames", detail, retriable: true }));
+    throwProblem(httpProblem("unread-frames", detail));
   }
 }
 
 function tooMany(what: "receives" | "acknowledgements"): Problem {
   const detail = `a connection may have ${WS_LIMITS[what]} ${what} in progress; wait for their responses`;
-  return httpProblem({ status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true });
+  return httpProblem("too-many-requests", detail);
 }

@@ -243,10 +243,5 @@ export function preferredWait(prefer: string | undefined): number | null {
 export function rejectBoundedParameters(query: ReadQuery): void {
   const closed = (["until", "limit", "wait"] as const).filter((name) => query[name] !== undefined);
   if (closed.length > 0)
-    rejectRequest({
-      status: 422,
-      slug: "invalid-parameter",
-      title: "Invalid parameter",
-      detail: `?${closed[0]!} cannot be used on a tail, which has no end`,
-    });
+    rejectRequest("invalid-parameter", `?${closed[0]!} cannot be used on a tail, which has no end`);
 }

@@ -19,11 +19,11 @@ export class TailGate {
   readonly #controllers = new Set<AbortController>();
 
   constructor(max: number, closing: AbortSignal) {
-    this.#limit = new SharedLimit(max, {
-      slug: "too-many-tails",
-      title: "Too many tails",
-      detail: `the limit of ${max} open long polls and tails has been reached; retry later, or ${processCapacity().advice}`,
-    });
+    this.#limit = new SharedLimit(
+      max,
+      "too-many-tails",
+      `the limit of ${max} open long polls and tails has been reached; retry later, or ${processCapacity().advice}`,
+    );
     this.#closing = closing;
     closing.addEventListener("abort", () => {
       for (const controller of this.#controllers) controller.abort(closing.reason);

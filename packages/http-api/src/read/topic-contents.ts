@@ -214,10 +214,10 @@ export class TopicContents {
     const { topic } = this.#query;
     const detail = `${topic} has more than ${RECORDS_MAX} records or ${SIZE_MIB_MAX} MiB`;
     const hint = `read it in pages with GET /topics/${topic}/records, or with vitrine consume`;
-    rejectRequest({ status: 422, slug: "topic-too-large", title: "Topic too large", detail, hint });
+    rejectRequest("topic-too-large", detail, { hint });
   }
 }
 
 function rejectUndecodable(detail: string, hint: string): never {
-  return rejectRequest({ status: 422, slug: "undecodable-record", title: "A record cannot be decoded", detail, hint });
+  return rejectRequest("undecodable-record", detail, { hint });
 }

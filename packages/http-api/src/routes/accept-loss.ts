@@ -69,5 +69,5 @@ async function acceptOfflineLoss(
 }
 
 function copyMayExist(detail: string): never {
-  return rejectRequest({ status: 409, slug: "copy-may-exist", title: "A good copy may exist", detail });
+  return rejectRequest("copy-may-exist", detail);
 }

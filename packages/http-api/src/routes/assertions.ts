@@ -167,8 +167,7 @@ async function waitUntil(
       throwIfRevoked(reply);
       if (detail === null) return;
       const waitedMs = performance.now() - startMs;
-      if (waitedMs >= waitMs || signal.aborted)
-        rejectRequest({ status: 409, slug: "wait-timed-out", title: "Wait timed out", detail });
+      if (waitedMs >= waitMs || signal.aborted) rejectRequest("wait-timed-out", detail);
       await new Latch().wait(Math.ceil(Math.min(POLL_MS_MIN + waitedMs / 20, POLL_MS_MAX, waitMs - waitedMs)));
     }
   });

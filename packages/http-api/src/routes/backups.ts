@@ -34,7 +34,5 @@ export const backupRoutes: FastifyPluginAsyncTypebox = async (app) => {
 function asNode<Result>({ principal }: FastifyRequest, work: () => Promise<Result>): Promise<Result> {
   if (!isNode(principal))
     rejectAs("CLUSTER_AUTHORIZATION_FAILED", "a backup needs the cluster secret; use vitrine backup");
-  return work().catch((error: unknown) =>
-    rejectRequest({ status: 409, slug: "backup-failed", title: "Backup failed", detail: errorMessageOf(error) }),
-  );
+  return work().catch((error: unknown) => rejectRequest("backup-failed", errorMessageOf(error)));
 }

@@ -95,7 +95,7 @@ export const chartRoutes: FastifyPluginAsyncTypebox = async (app) => {
 /** Only the gateway has the metrics of all brokers. */
 function rejectOnBroker(): never {
   const detail = "chart history is stored by the gateway, not by this broker";
-  return rejectRequest({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail });
+  return rejectRequest("kept-elsewhere", detail);
 }
 
 function lastOf({ last = LAST_DEFAULT }: Static<typeof ChartQuery>): number {

@@ -37,5 +37,5 @@ function serveFile(app: RouteScope, name: string, path: string, options: ApiOpti
 
 function notBuilt(name: string) {
   const detail = `${name} is not built because this server runs from source; start it with pnpm start`;
-  return httpProblem({ status: 404, slug: "not-built", title: "Not built", detail });
+  return httpProblem("not-built", detail);
 }

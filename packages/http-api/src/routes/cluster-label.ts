@@ -7,13 +7,11 @@ import { clusterReply } from "./brokers.ts";
 import { replies } from "./schemas.ts";
 
 function notConfirmed() {
-  return httpProblem({
-    status: 504,
-    slug: "not-kept",
-    title: "Change not confirmed",
-    detail: "the settings were sent, but this process has not yet seen them applied; check GET /cluster shortly",
-    sideEffects: "applied",
-  });
+  return httpProblem(
+    "not-kept",
+    "the settings were sent, but this process has not yet seen them applied; check GET /cluster shortly",
+    { status: 504, title: "Change not confirmed", sideEffects: "applied" },
+  );
 }
 
 export const clusterLabelRoutes: FastifyPluginAsyncTypebox = async (app) => {

@@ -46,12 +46,10 @@ export const clusterListRoutes: FastifyPluginAsyncTypebox = async (app) => {
       schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     },
     (request) =>
-      rejectRequest({
-        status: 404,
-        slug: "unknown-cluster",
-        title: "Unknown cluster",
-        detail: `this server has no cluster named ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")}`,
-        hint: "GET /clusters lists the available clusters",
-      }),
+      rejectRequest(
+        "unknown-cluster",
+        `this server has no cluster named ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")}`,
+        { hint: "GET /clusters lists the available clusters" },
+      ),
   );
 };

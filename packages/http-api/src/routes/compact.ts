@@ -82,13 +82,10 @@ async function streamProgress(
 }
 
 function rejectUncompacted(topic: string): never {
-  return rejectRequest({
-    status: 409,
-    slug: "not-a-compacted-topic",
-    title: "Not a compacted topic",
-    detail:
-      `${topic} cannot be compacted, because its cleanup.policy does not include compact. ` +
+  return rejectRequest(
+    "not-a-compacted-topic",
+    `${topic} cannot be compacted, because its cleanup.policy does not include compact. ` +
       "Set it to compact, or to compact,delete to keep retention; compaction then also removes records without a key",
-    hint: `PATCH /topics/${topic}/config with {"cleanup.policy":"compact"}`,
-  });
+    { hint: `PATCH /topics/${topic}/config with {"cleanup.policy":"compact"}` },
+  );
 }

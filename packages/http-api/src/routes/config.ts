@@ -100,8 +100,7 @@ export const configRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const changes = Object.entries(body).map(
         ([name, value]) => [name, value === null ? null : String(value)] as const,
       );
-      if (changes.length === 0)
-        rejectRequest({ status: 422, slug: "no-change", title: "No change", detail: "the body contains no settings" });
+      if (changes.length === 0) rejectRequest("no-change", "the body contains no settings");
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
       if (changes.some(([name, value]) => name === "cleanup.policy" && !isCompactOnly(value)))

@@ -42,14 +42,11 @@ export function checkSameTopic(request: FastifyRequest, topic: TopicInfo): void 
 export function checkMaxRecords(topic: string, loss: Pick<WouldDelete, "records" | "unavailable">, max: number): void {
   const { records, unavailable } = loss;
   if (records <= max && unavailable.length === 0) return;
-  rejectRequest({
-    status: 412,
-    slug: "precondition-failed",
-    title: "Precondition failed",
-    detail:
-      records > max
-        ? `up to ${counted(records, "record")} of ${topic} would be deleted, but max_records is ${max}`
-        : `the records of ${topic} cannot be counted in ${counted(unavailable.length, "unavailable partition")}`,
-    hint: "preview the change again with dry_run=1",
-  });
+  rejectRequest(
+    "precondition-failed",
+    records > max
+      ? `up to ${counted(records, "record")} of ${topic} would be deleted, but max_records is ${max}`
+      : `the records of ${topic} cannot be counted in ${counted(unavailable.length, "unavailable partition")}`,
+    { hint: "preview the change again with dry_run=1" },
+  );
 }

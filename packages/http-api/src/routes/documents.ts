@@ -3,11 +3,11 @@ import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { problemSlug, rejectRequest } from "@vitrine/api";
-import { ERRORS } from "@vitrine/core";
+import { rejectRequest } from "@vitrine/api";
 import Type from "typebox";
 import { PUBLIC } from "../access/permissions.ts";
 import { apiPage } from "../docs/api-page.ts";
+import { explainProblem } from "../docs/explain-problem.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import { asyncApiDocument } from "../docs/asyncapi.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
@@ -39,20 +39,7 @@ export const apiDocumentRoutes: FastifyPluginAsyncTypebox = async (app) => {
   app.get<{ Params: { slug: string } }>(
     "/problems/:slug",
     { config: PUBLIC, schema: { hide: true, params: Type.Object({ slug: Type.String({ maxLength: 100 }) }) } },
-    (request) => {
-      const { slug } = request.params;
-      const error = ERRORS.find((row) => problemSlug(row.name) === slug);
-      return error === undefined
-        ? { type: `/problems/${slug}`, about: "an HTTP API error without a Kafka error code; see its detail field" }
-        : {
-            type: `/problems/${slug}`,
-            about: error.message,
-            kafka_code: error.code,
-            kafka_error: error.name,
-            retriable: error.retriable,
-            status: error.httpStatus,
-          };
-    },
+    (request) => explainProblem(request.params.slug),
   );
 };
 
@@ -97,11 +84,7 @@ export const manualRoutes: FastifyPluginAsyncTypebox = async (app) => {
 };
 
 function noPage(name: string): never {
-  return rejectRequest({
-    status: 404,
-    slug: "unknown-page",
-    title: "Unknown page",
-    detail: `the manual has no page ${JSON.stringify(name.slice(0, 100))}`,
+  return rejectRequest("unknown-page", `the manual has no page ${JSON.stringify(name.slice(0, 100))}`, {
     hint: "GET /docs lists the pages",
   });
 }

@@ -129,12 +129,11 @@ function rulesOf({ engine }: FastifyRequest, { faultRules }: HttpContext): Fault
   requireCapability(engine.extensions.has("faults"), "faults cannot be injected");
   return (
     faultRules ??
-    rejectRequest({
-      status: 501,
-      slug: "no-process-control",
-      title: "Fault rules not available",
-      detail: "this server does not manage the cluster; use the gateway of vitrine up (port 8080 by default)",
-    })
+    rejectRequest(
+      "no-process-control",
+      "this server does not manage the cluster; use the gateway of vitrine up (port 8080 by default)",
+      { title: "Fault rules not available" },
+    )
   );
 }
 
@@ -145,11 +144,9 @@ function rulesToChange(request: FastifyRequest, context: HttpContext): FaultRule
 }
 
 function rejectUnknown(id: number): never {
-  rejectRequest({
-    status: 404,
-    slug: "unknown-fault-rule",
-    title: "Unknown fault rule",
-    detail: `fault rule ${id} does not exist; it may have been removed, or cleared by a reset`,
-    hint: "GET /faults lists the rules",
-  });
+  rejectRequest(
+    "unknown-fault-rule",
+    `fault rule ${id} does not exist; it may have been removed, or cleared by a reset`,
+    { hint: "GET /faults lists the rules" },
+  );
 }

@@ -34,7 +34,7 @@ export const flowRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const { focus } = query;
       if (focus !== undefined && !FLOW_KINDS.some((kind) => focus.startsWith(`${kind}:`))) {
         const detail = `focus ${JSON.stringify(focus)} is not a node id; use KIND:NAME with one of ${FLOW_KINDS.join(", ")}`;
-        rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
+        rejectRequest("invalid-parameter", detail);
       }
       rejectIfNeverConnected(request.engine);
       const input = await readFlow(request, queues);

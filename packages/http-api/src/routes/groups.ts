@@ -314,12 +314,10 @@ export async function offsetsOf(
     }
   }
   if (offsets.length === 0)
-    rejectRequest({
-      status: 422,
-      slug: "invalid-body",
-      title: "Invalid body",
-      detail: 'the body contains no offsets: {"orders":{"0":3}} commits offset 3 for partition 0 of orders',
-    });
+    rejectRequest(
+      "invalid-body",
+      'the body contains no offsets: {"orders":{"0":3}} commits offset 3 for partition 0 of orders',
+    );
   return offsets;
 }
 

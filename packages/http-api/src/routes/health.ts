@@ -133,5 +133,5 @@ function clusterChecks(engine: Engine, { closing, role, hold }: HttpContext): He
 }
 
 function rejectSync(detail: string): never {
-  return rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
+  return rejectRequest("invalid-parameter", detail);
 }

@@ -11,5 +11,5 @@ export function rejectIfUninstalled(request: FastifyRequest, { installationFailu
   // These routes are public, and the message names directories.
   const reason = mayDescribeCluster(request.identity) ? failure : "the installation was replaced; see the server's log";
   const detail = `this file is missing, because ${reason}`;
-  throwProblem(httpProblem({ status: 503, slug: "not-installed", title: "Not installed", detail, retriable: true }));
+  throwProblem(httpProblem("not-installed", detail));
 }

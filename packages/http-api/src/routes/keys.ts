@@ -70,7 +70,7 @@ export const keyRoutes: FastifyPluginAsyncTypebox = async (app) => {
       if (current === null) {
         await rejectTypedKeys(context, topic.name);
         const detail = `the key ${JSON.stringify(params.key)} has no value in ${topic.name}`;
-        rejectRequest({ status: 404, slug: "unknown-key", title: "Unknown key", detail });
+        rejectRequest("unknown-key", detail);
       }
       if (hasVersion(request.headers["if-none-match"], tag)) return reply.code(304).send();
       return sendRawValue(reply, topic.name, current.record, current.value);
@@ -120,7 +120,7 @@ export const keyRoutes: FastifyPluginAsyncTypebox = async (app) => {
       await changeKey(request, reply, { topic, condition, gate }, async (current) => {
         if (current !== null && !isJson(current)) {
           const detail = `the value of key ${JSON.stringify(request.params.key)} in ${topic.name} is not JSON; replace it with PUT`;
-          rejectRequest({ status: 409, slug: "invalid-json", title: "The value is not JSON", detail });
+          rejectRequest("invalid-json", detail, { status: 409, title: "The value is not JSON" });
         }
         merged = await valueAsStored(request.context, request.params, mergePatch(current, patch));
         return { value: merged, headers: [] };
@@ -166,7 +166,7 @@ function isMissingTopic(error: unknown): boolean {
 function rejectNull(value: Uint8Array | null): void {
   if (value !== null && (value.length > 16 || Buffer.from(value).toString().trim() !== "null")) return;
   const [detail, hint] = ["a key's value cannot be null", "to delete the key, send DELETE to this URL"];
-  rejectRequest({ status: 422, slug: "invalid-body", title: "Invalid body", detail, hint });
+  rejectRequest("invalid-body", detail, { hint });
 }
 
 /** As for a store (WP9): a missing topic is created compacted, and one that would let the value expire is rejected. */

@@ -182,37 +182,31 @@ function scenarioOf(word: string): LabScenarioName {
   const name = LAB_SCENARIO_NAMES.find((candidate) => candidate === word);
   if (name !== undefined) return name;
   const near = closest(word, LAB_SCENARIO_NAMES);
-  return rejectRequest({
-    status: 404,
-    slug: "unknown-scenario",
-    title: "Unknown scenario",
-    detail: `unknown scenario ${JSON.stringify(word.slice(0, 40))}; the scenarios are ${LAB_SCENARIO_NAMES.join(", ")}`,
-    hint: near && `did you mean ${near}?`,
-  });
+  return rejectRequest(
+    "unknown-scenario",
+    `unknown scenario ${JSON.stringify(word.slice(0, 40))}; the scenarios are ${LAB_SCENARIO_NAMES.join(", ")}`,
+    { hint: near && `did you mean ${near}?` },
+  );
 }
 
 function noLab() {
-  return httpProblem({
-    status: 501,
-    slug: "no-lab",
-    title: "Lab not available",
-    detail: "the lab runs on the gateway of a cluster started with vitrine up (port 8080 by default)",
-  });
+  return httpProblem(
+    "no-lab",
+    "the lab runs on the gateway of a cluster started with vitrine up (port 8080 by default)",
+  );
 }
 
 function cannot(name: LabScenarioName, hindrance: string) {
-  return httpProblem({ status: 409, slug: "lab-hindered", title: `${name} cannot run now`, detail: hindrance });
+  return httpProblem("lab-hindered", hindrance, { title: `${name} cannot run now` });
 }
 
 function wouldDisturb({ scenario, under_load: topics, acts }: LabDryRun) {
   const named = topics.slice(0, 5).map(({ topic, records_per_second: rate }) => `${topic} (${rate} records/s)`);
   const more = topics.length > 5 ? ` and ${topics.length - 5} more` : "";
   const what = acts.map(({ verdict }) => verdict).join(" ");
-  return httpProblem({
-    status: 409,
-    slug: "lab-would-disturb",
-    title: `${scenario} would disrupt other topics`,
-    detail: `${named.join(", ")}${more} ${topics.length === 1 ? "is" : "are"} being written to. ${what === "" ? "Writes to one broker would be rejected briefly." : what}`,
-    hint: "add ?disturb=1 to run it anyway",
-  });
+  return httpProblem(
+    "lab-would-disturb",
+    `${named.join(", ")}${more} ${topics.length === 1 ? "is" : "are"} being written to. ${what === "" ? "Writes to one broker would be rejected briefly." : what}`,
+    { title: `${scenario} would disrupt other topics`, hint: "add ?disturb=1 to run it anyway" },
+  );
 }

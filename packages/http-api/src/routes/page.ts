@@ -56,13 +56,8 @@ export function page<Row>(
 
 function rejectIncomplete(unavailable: readonly NodeId[]): never {
   const brokers = `${unavailable.length === 1 ? "broker" : "brokers"} ${unavailable.join(", ")}`;
-  return rejectRequest({
-    status: 503,
-    slug: "list-incomplete",
-    title: "List incomplete",
-    detail: `the list would be incomplete, because ${brokers} did not respond`,
+  return rejectRequest("list-incomplete", `the list would be incomplete, because ${brokers} did not respond`, {
     hint: "retry, or add partial=1 to list the entries of the other brokers",
-    retriable: true,
     extra: { unavailable },
   });
 }

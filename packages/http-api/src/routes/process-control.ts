@@ -154,25 +154,21 @@ export async function resize(request: FastifyRequest, context: HttpContext, comm
 }
 
 function rejectWithoutControl(): never {
-  return rejectRequest({
-    status: 501,
-    slug: "no-process-control",
-    title: "Process control not available",
-    detail: "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
-  });
+  return rejectRequest(
+    "no-process-control",
+    "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
+  );
 }
 
 function actionOf(word: string): ProcessAction {
   const verb = PROCESS_ACTIONS.find((candidate) => candidate === word);
   if (verb !== undefined) return verb;
   const near = closest(word, PROCESS_ACTIONS);
-  return rejectRequest({
-    status: 404,
-    slug: "unknown-verb",
-    title: "Unknown action",
-    detail: `unknown action ${JSON.stringify(word.slice(0, 40))}; the actions are ${PROCESS_ACTIONS.join(", ")}`,
-    hint: near && `did you mean ${near}?`,
-  });
+  return rejectRequest(
+    "unknown-verb",
+    `unknown action ${JSON.stringify(word.slice(0, 40))}; the actions are ${PROCESS_ACTIONS.join(", ")}`,
+    { hint: near && `did you mean ${near}?` },
+  );
 }
 
 function unknownProcess(control: ProcessControl, kind: string, id: number) {
@@ -180,23 +176,15 @@ function unknownProcess(control: ProcessControl, kind: string, id: number) {
     .rows()
     .filter((row) => row.kind === kind)
     .map((row) => row.id);
-  return httpProblem({
-    status: 404,
-    slug: "unknown-process",
-    title: "Unknown process",
-    detail: `${kind} process ${id} does not exist; ${ids.length === 0 ? `this cluster has no dedicated ${kind} processes` : `the ids are ${ids.join(", ")}`}`,
-  });
+  return httpProblem(
+    "unknown-process",
+    `${kind} process ${id} does not exist; ${ids.length === 0 ? `this cluster has no dedicated ${kind} processes` : `the ids are ${ids.join(", ")}`}`,
+  );
 }
 
-const STATUS = { unknown: 404, unsupported: 501, conflict: 409, failed: 503 } as const;
-
 function actionProblem(result: ProcessResult & { ok: false }, action: string) {
-  return httpProblem({
-    status: STATUS[result.reason],
-    slug: `process-${result.reason}`,
+  return httpProblem(`process-${result.reason}`, result.detail, {
     title: `Cannot ${action}`,
-    detail: result.detail,
-    retriable: result.reason === "failed",
     sideEffects: result.reason === "failed" ? "possible" : "none",
   });
 }

@@ -167,15 +167,12 @@ async function produceStreamed<Piece>(
   if (options.condition !== undefined)
     rejectCondition("a condition applies to one record, not to a stream", "send it as application/json, without split");
   if (identityOf(exchange.request) !== null)
-    rejectRequest({
-      status: 422,
-      slug: "invalid-parameter",
-      title: "Invalid parameter",
-      detail:
-        "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
+    rejectRequest(
+      "invalid-parameter",
+      "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
         "show the progress",
-      hint: "send the records as one body: an array of envelopes, as application/json",
-    });
+      { hint: "send the records as one body: an array of envelopes, as application/json" },
+    );
   const { query, context, services } = exchange.request;
   const known = await topicToWrite(exchange.request, options);
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
@@ -225,8 +222,7 @@ function produceBuffered(
   own: SchemaParts,
 ) {
   const { options, records, identity } = write;
-  if (records.length === 0)
-    rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
+  if (records.length === 0) rejectRequest("no-records", "the body contains no records");
   const topic = usesSchema(request.query, own) ? undefined : request.services.topics.existing(request.params.topic);
   if (topic === undefined || !hasPartitions(topic, partitionsOf(write)))
     return prepareAndProduce(request, reply, write);
@@ -380,16 +376,15 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   const source = envelopeSource({ type, recordBytes }, withKey);
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   if (!JSON_TYPES.has(type.name))
-    rejectRequest({
-      status: 415,
-      slug: "unsupported-media-type",
-      title: "Unsupported media type",
-      detail:
-        "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
+    rejectRequest(
+      "unsupported-media-type",
+      "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
         `as text/csv, but not ${JSON.stringify(type.name)}`,
-      // /values would store a batch, such as one of a Kafka REST proxy's type, as a single value.
-      hint: "send envelopes with Content-Type: application/json; to store the whole body as one value, use /values",
-    });
+      {
+        // /values would store a batch, such as one of a Kafka REST proxy's type, as a single value.
+        hint: "send envelopes with Content-Type: application/json; to store the whole body as one value, use /values",
+      },
+    );
   const body = toUtf8(await readWholeBody(request, limits), type.charset);
   const waiting = chargeList(request, recordsExpansion([body], listOptions(request, options, own)));
   if (waiting !== undefined) await waiting;

@@ -197,5 +197,5 @@ function checkOptions(acknowledgements: readonly Acknowledgement[]): void {
   const error = misplacedOption(acknowledgements);
   if (error === null) return;
   const detail = `${error.pointer} ${error.detail}`;
-  rejectRequest({ status: 422, slug: "invalid-body", title: "Invalid body", detail, errors: [error] });
+  rejectRequest("invalid-body", detail, { errors: [error] });
 }

@@ -129,12 +129,7 @@ export const queueRoutes: FastifyPluginAsyncTypebox = async (app) => {
       if (body.topic !== undefined) authorizeTopics(identity, "READ", [body.topic]);
       // A queue whose topic was deleted is created again.
       if (headers["if-none-match"] === "*" && (await queues.describe(queue).catch(nullIfUnknown))?.topics.length)
-        rejectRequest({
-          status: 412,
-          slug: "queue-exists",
-          title: "Queue exists",
-          detail: `queue ${queue} already exists`,
-        });
+        rejectRequest("queue-exists", `queue ${queue} already exists`, { status: 412 });
       const isCreated = await queues.put(admin, queue, body);
       return reply.code(isCreated ? 201 : 200).send(await withSideEffects("applied", queues.describe(queue)));
     },

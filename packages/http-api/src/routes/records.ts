@@ -186,7 +186,7 @@ async function serveRead(gate: TailGate, request: ReadRequest, reply: FastifyRep
   const { context, query, headers } = request;
   if (path === "values" && (query.accept ?? headers.accept) === "text/event-stream") {
     const detail = "server-sent events cannot carry bare values exactly; use /records?events=unnamed";
-    rejectRequest({ status: 406, slug: "not-acceptable", title: "Not acceptable", detail });
+    rejectRequest("not-acceptable", detail);
   }
   const known = await findTopicToRead(context.engine, request);
   const type = negotiate(headers.accept, query.accept, path === "values" ? ValueTypes : RecordTypes);

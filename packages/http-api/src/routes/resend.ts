@@ -35,7 +35,7 @@ export const resendRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const topic = await findTopic(engine, params.topic);
       if (query.topic_id !== undefined && query.topic_id !== topic.topicId) {
         const detail = `${topic.name} was recreated, so these positions may hold other records; read it again`;
-        rejectRequest({ status: 412, slug: "precondition-failed", title: "Precondition failed", detail });
+        rejectRequest("precondition-failed", detail);
       }
       if (query.dry_run !== true) return resendLetters(engine, topic, positions);
       // The console polls it, which would fill the audit log.

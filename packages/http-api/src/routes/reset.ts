@@ -71,22 +71,13 @@ export async function afterRecovery(
 
 export function requireEphemeral(ephemeral: boolean | undefined, action: "reset" | "cleared"): void {
   if (ephemeral !== true)
-    rejectRequest({
-      status: 403,
-      slug: "not-ephemeral",
-      title: "Cluster is not ephemeral",
-      detail:
-        `only a cluster started with --ephemeral can be ${action}, and only on its gateway; delete topics ` +
+    rejectRequest(
+      "not-ephemeral",
+      `only a cluster started with --ephemeral can be ${action}, and only on its gateway; delete topics ` +
         "individually with DELETE /topics/NAME",
-    });
+    );
 }
 
 export function rejectNotRestored(detail: string): never {
-  rejectRequest({
-    status: 503,
-    slug: "init-failed",
-    title: "Declared state was not restored",
-    detail,
-    sideEffects: "applied",
-  });
+  rejectRequest("init-failed", detail, { sideEffects: "applied" });
 }

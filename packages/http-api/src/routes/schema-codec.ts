@@ -45,12 +45,11 @@ export const schemaCodecRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const { items, part = "value" } = request.body;
       const invalid = items.findIndex((item) => item.cell_types !== undefined && !isCells(item.text));
       if (invalid !== -1)
-        rejectRequest({
-          status: 422,
-          slug: "invalid-csv",
-          title: "Invalid CSV",
-          detail: `item ${invalid} has cell_types, so its text must be a JSON string, or an object or array of strings`,
-        });
+        rejectRequest(
+          "invalid-csv",
+          `item ${invalid} has cell_types, so its text must be a JSON string, or an object or array of strings`,
+          { status: 422 },
+        );
       const results: EncodeReply["items"] = [];
       // Cells are encoded with the writer's message, and other items with their own.
       const groups = Map.groupBy(items.entries(), ([, item]) =>

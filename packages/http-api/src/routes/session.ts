@@ -136,7 +136,7 @@ export const sessionRoutes: FastifyPluginAsyncTypebox = async (app) => {
         if (checked.problem.status !== 401) rejectUnauthenticated(checked);
         // Clients would interpret a 401 as an expired session.
         const detail = "the current password is wrong";
-        rejectRequest({ status: 403, slug: "wrong-password", title: "Wrong password", detail });
+        rejectRequest("wrong-password", detail);
       }
       await accounts.changePassword(user, body.password, actorOf(request));
       const fingerprint = accounts.fingerprintOf(user);
@@ -175,10 +175,7 @@ function issueTicket({ guard, security }: HttpContext, { headers, identity }: Fa
   }
   if (!guard.mayControl(headers)) throwProblem(guard.controlProblem());
   const detail = "this server has no start-up token; use the gateway";
-  return (
-    guard.issueTicket(TICKET_MS) ??
-    rejectRequest({ status: 501, slug: "no-token", title: "Tickets not available", detail })
-  );
+  return guard.issueTicket(TICKET_MS) ?? rejectRequest("no-token", detail);
 }
 
 function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "headers" | "identity">): SessionReply {

@@ -98,7 +98,7 @@ export function valueSource(body: ValuesBody): StreamSource<FileLine | FileError
 
 function notSplit(split: string, takes: string, { name }: MediaType) {
   const detail = `split=${split} requires ${takes}, not ${JSON.stringify(name)}`;
-  return httpProblem({ status: 415, slug: "unsupported-media-type", title: "Unsupported media type", detail });
+  return httpProblem("unsupported-media-type", detail);
 }
 
 /** One envelope per line or json-seq item. Returns null if the body is not a stream. */

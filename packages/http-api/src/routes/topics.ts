@@ -96,12 +96,7 @@ export const topicRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const dryRun = request.query.dry_run === true;
       const created = await putTopic(request.admin, name, body, dryRun);
       if (!created && request.headers["if-none-match"] === "*")
-        rejectRequest({
-          status: 412,
-          slug: "precondition-failed",
-          title: "Precondition failed",
-          detail: `topic ${name} already exists`,
-        });
+        rejectRequest("precondition-failed", `topic ${name} already exists`);
       if (dryRun) return reply.send({ topic: name, would_create: created });
       if (created) await request.admin.awaitCachedTopic({ name, partitions: 1 });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);

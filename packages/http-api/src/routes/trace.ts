@@ -142,20 +142,15 @@ function timeOf(text: string | undefined, defaultMs: number): number {
 
 /** Only Vitrine brokers with an HTTP listener can trace records. */
 function noTrace(topic: string, { partition, leader }: PartitionInfo) {
-  return httpProblem({
-    status: 501,
-    slug: "no-trace",
-    title: "Tracing not available",
-    detail: `broker ${leader} leads ${topic}-${partition} but has no HTTP listener, so it cannot trace a record`,
-  });
+  return httpProblem(
+    "no-trace",
+    `broker ${leader} leads ${topic}-${partition} but has no HTTP listener, so it cannot trace a record`,
+  );
 }
 
 function tooMany(): never {
-  rejectRequest({
-    status: 503,
-    slug: "too-many-traces",
-    title: "Too many traces",
-    detail: "this broker has reached its trace limit or has just lost the partition's leadership; retry shortly",
-    retriable: true,
-  });
+  rejectRequest(
+    "too-many-traces",
+    "this broker has reached its trace limit or has just lost the partition's leadership; retry shortly",
+  );
 }

@@ -148,27 +148,11 @@ function withPart(record: NewRecord, part: RecordPart, framed: Uint8Array, write
 export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, { fault: string }>): Problem {
   switch (unfinished ?? "invalid") {
     case "invalid":
-      return httpProblem({
-        status: 422,
-        slug: "schema-mismatch",
-        title: "The value does not match its schema",
-        detail,
-      });
+      return httpProblem("schema-mismatch", detail, { status: 422 });
     case "budget":
-      return httpProblem({
-        status: 422,
-        slug: "schema-budget-exceeded",
-        title: "The value is too expensive to validate",
-        detail,
-      });
+      return httpProblem("schema-budget-exceeded", detail);
     case "busy":
-      return httpProblem({
-        status: 503,
-        slug: "schema-busy",
-        title: "The value could not be validated in time",
-        detail,
-        retriable: true,
-      });
+      return httpProblem("schema-busy", detail);
   }
 }
 
@@ -185,11 +169,8 @@ export async function writerOf(
     const status = Number(String(writer.code).slice(0, 3));
     const detail = `${label}: ${writer.message}`;
     if (status >= 500) rejectUnavailable(detail);
-    rejectRequest({
+    rejectRequest("no-schema", detail, {
       status,
-      slug: "no-schema",
-      title: "Unknown schema",
-      detail,
       hint:
         "register a schema first with POST /subjects/SUBJECT/versions on the schema registry; ?schema accepts " +
         "latest, an id, or SUBJECT:VERSION",
@@ -263,20 +244,9 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
 
 export async function registryOf(schemas: RequestContext["schemas"]): Promise<SchemaValues> {
   if (schemas !== null) return schemas();
-  return rejectRequest({
-    status: 501,
-    slug: "no-schemas",
-    title: "No schema registry",
-    detail: "this server has no schema registry",
-  });
+  return rejectRequest("no-schemas", "this server has no schema registry");
 }
 
 export function rejectUnavailable(detail: string): never {
-  return rejectRequest({
-    status: 503,
-    slug: "schemas-away",
-    title: "Schema registry unavailable",
-    detail,
-    retriable: true,
-  });
+  return rejectRequest("schemas-away", detail);
 }

@@ -117,5 +117,5 @@ export function administratorsOnly(own: ApiSecurity): ApiSecurity {
 function notAdministrator({ principal }: Identity): Authentication {
   const detail = `only administrators may use an attached cluster here, and ${principalText(principal)} is not one`;
   const hint = "with vitrine attach --secure, users sign in with their own Kafka credentials";
-  return { problem: httpProblem({ status: 403, slug: "administrators-only", title: "Not authorized", detail, hint }) };
+  return { problem: httpProblem("administrators-only", detail, { hint }) };
 }

@@ -30,7 +30,7 @@ export const oidcRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const { location, cookie } = await oidc.begin(request.headers, next).catch((error: unknown) => {
         authenticator.logFailure(`OIDC discovery failed: ${reasonOf(error)}`, authenticator.addressOf(request));
         const detail = "the identity provider's configuration cannot be loaded; the server's log has the reason";
-        return rejectRequest({ status: 502, slug: "oidc-unavailable", title: "Identity provider unavailable", detail });
+        return rejectRequest("oidc-unavailable", detail);
       });
       return reply.headers({ "set-cookie": cookie, "cache-control": "no-store" }).redirect(location, 303);
     },

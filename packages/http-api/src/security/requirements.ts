@@ -18,7 +18,7 @@ export function requireScopes({ security }: HttpContext): void {
 }
 
 export function unsupported(detail: string): never {
-  rejectRequest({ status: 501, slug: "not-enabled", title: "Not enabled on this server", detail });
+  rejectRequest("not-enabled", detail);
 }
 
 /** Call it after reading the body, because a caller can delay that until its credentials have been revoked. */
@@ -29,7 +29,7 @@ export function requirePasswordLogin(identity: Identity, action: string): Login 
 }
 
 export function rejectMethod(detail: string): never {
-  rejectRequest({ status: 403, slug: "credential-not-allowed", title: "Not allowed with these credentials", detail });
+  rejectRequest("credential-not-allowed", detail);
 }
 
 export function rejectUnauthenticated({ problem, headers }: Unauthenticated): never {

@@ -95,8 +95,7 @@ export const tokenRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const token = store().all().get(request.params.id);
       // The id is not repeated, because a caller may have sent the whole token by mistake.
       const detail = "you have no API token with this id; GET /tokens lists the ids";
-      if (token === undefined || !mayManage(request.identity, token))
-        rejectRequest({ status: 404, slug: "unknown-token", title: "Unknown token", detail });
+      if (token === undefined || !mayManage(request.identity, token)) rejectRequest("unknown-token", detail);
       await store().change(token.id, null, actorOf(request));
       return reply.code(204).send();
     },
@@ -149,7 +148,7 @@ function tokenTerms(
   const days = requestedDays ?? Math.min(API_TOKEN_DAYS, maxDays);
   if (days <= maxDays) return { owner, sso, days };
   const detail = `expires_in_days is ${days}, but an SSO user may choose at most ${maxDays} (vitrine.oidc.api.token.max.days)`;
-  return rejectRequest({ status: 422, slug: "token-lifetime", title: "Token lifetime too long", detail });
+  return rejectRequest("token-lifetime", detail);
 }
 
 /** A limited API token manages only itself, and a page token nothing. */

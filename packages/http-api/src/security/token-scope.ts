@@ -92,7 +92,7 @@ function checkSize(packed: unknown): void {
 }
 
 function reject(detail: string): never {
-  return rejectRequest({ status: 422, slug: "invalid-scope", title: "Invalid token scope", detail });
+  return rejectRequest("invalid-scope", detail);
 }
 
 /** Includes nothing that either scope excludes. */

@@ -47,7 +47,7 @@ export class UrlTokens {
     const detail = `this token allows ${perSecond} records per second, in batches up to ${perSecond * CREDIT_SECONDS}`;
     const hint = `${retriable ? "retry later" : "split the batch"}, or create a URL token with a higher records_per_s`;
     const status = retriable ? 429 : 413;
-    const problem = httpProblem({ status, slug: "token-rate", title: "Rate limit exceeded", detail, hint, retriable });
+    const problem = httpProblem("token-rate", detail, { status, hint, retriable });
     return { problem, ...(retriable && { headers: { "retry-after": String(Math.ceil(bucket.waitSeconds)) } }) };
   }
 }

@@ -1,7 +1,7 @@
 /** Calls the cluster's SQL service with the credentials of a request. */
 import type { IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
-import { rejectRequest } from "@vitrine/api";
+import { type ProblemSlug, rejectRequest } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { NoResponseError, requestAsCaller } from "../http/proxy.ts";
@@ -12,7 +12,7 @@ interface SqlCall {
   readonly path: string;
   readonly timeoutMs: number;
   /** The problem for a request that the service finds invalid. */
-  readonly invalid?: { readonly slug: "invalid-owner"; readonly title: string };
+  readonly invalid?: ProblemSlug;
 }
 
 /** Resolves with the JSON response, and rejects the request if the call fails. */
@@ -35,12 +35,6 @@ export async function callSql<Body>(
   });
   if (status === 200) return body;
   const detail = body.detail ?? body.message ?? `the SQL service responded with status ${status}`;
-  if (status === 400 && invalid) rejectRequest({ status: 422, ...invalid, detail });
-  return rejectRequest({
-    status: 503,
-    slug: "service-away",
-    title: "Service not responding",
-    detail,
-    sideEffects: "possible",
-  });
+  if (status === 400 && invalid) rejectRequest(invalid, detail);
+  return rejectRequest("service-away", detail, { sideEffects: "possible" });
 }

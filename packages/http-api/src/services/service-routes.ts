@@ -65,15 +65,12 @@ export async function callService<Result>(
   const address = ownValue(addresses as Record<string, string | null>, name);
   if (typeof address !== "string") {
     const known = Object.keys(addresses).join(", ");
-    return rejectRequest({
-      status: 404,
-      slug: "unknown-service",
-      title: "Unknown service",
-      detail:
-        address === null
-          ? `${name} is not running for this cluster because its port was in use at start-up`
-          : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
-    });
+    return rejectRequest(
+      "unknown-service",
+      address === null
+        ? `${name} is not running for this cluster because its port was in use at start-up`
+        : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
+    );
   }
   const { protocol, hostname, port } = urlToHttpOptions(new URL(address));
   try {
@@ -81,11 +78,7 @@ export async function callService<Result>(
   } catch (error) {
     if (!(error instanceof NoResponseError)) throw error;
     const mayHaveApplied = error.wasConnected && request.method !== "GET";
-    return rejectRequest({
-      status: 503,
-      slug: "service-away",
-      title: "Service not responding",
-      detail: `${name} at ${address} is not responding: ${error.message}`,
+    return rejectRequest("service-away", `${name} at ${address} is not responding: ${error.message}`, {
       retriable: !mayHaveApplied,
       sideEffects: mayHaveApplied ? "possible" : "none",
     });

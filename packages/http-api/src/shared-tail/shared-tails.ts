@@ -42,11 +42,11 @@ export class SharedTails implements FeedHost {
     given: Partial<typeof LIMITS> = {},
   ) {
     const limits = { ...LIMITS, ...given };
-    this.privateStreams = new SharedLimit(limits.privateStreamsMax, {
-      slug: "too-many-tails",
-      title: "Too many tails",
-      detail: `${limits.privateStreamsMax} tails and long polls are already reading the log separately; retry later`,
-    });
+    this.privateStreams = new SharedLimit(
+      limits.privateStreamsMax,
+      "too-many-tails",
+      `${limits.privateStreamsMax} tails and long polls are already reading the log separately; retry later`,
+    );
     this.partitionBytes = limits.partitionBytes;
     this.rejoinBackoffMs = limits.rejoinBackoffMs;
     this.#totalBytes = limits.totalBytes;

@@ -120,7 +120,7 @@ test("a paused reader delivers nothing, and a failure after its end is not repor
 
 test("a problem of the transport ends the reader, and is not counted as a bug (RD9)", async () => {
   const { open } = start();
-  const rejection = () => rejectRequest({ status: 409, slug: "no", title: "No", detail: "no" });
+  const rejection = () => rejectRequest("share-group", "no");
   const [throwing, pausing] = [await open(), await open()];
   throwing.deliver.mockImplementation(rejection);
   throwing.reader.notify();

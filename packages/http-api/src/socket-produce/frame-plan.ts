@@ -114,12 +114,11 @@ function keylessPartitionOf(topic: TopicInfo, { keyless_partition: requested, pr
 /** A store finds its records by their stored key, so it would never see its own write. */
 function rejectEncodedKeys({ name }: TopicInfo): never {
   const detail = `a store cannot write to ${name}, because its keys have a schema; use produce()`;
-  return rejectRequest({ status: 409, slug: "schema-mismatch", title: "The keys have a schema", detail });
+  return rejectRequest("schema-mismatch", detail, { title: "The keys have a schema" });
 }
 
 function checkEnvelopes(topic: TopicInfo, envelopes: readonly Envelope[]): void {
-  if (envelopes.length === 0)
-    rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
+  if (envelopes.length === 0) rejectRequest("no-records", "the body contains no records");
   for (const { partition } of envelopes)
     if (partition !== null && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
 }

@@ -241,7 +241,5 @@ function unrecognized(reason: string) {
 }
 
 function rejectBusy(detail: string): never {
-  throwProblem(
-    httpProblem({ status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true }),
-  );
+  throwProblem(httpProblem("too-many-requests", detail));
 }

@@ -29,7 +29,7 @@ export async function requireRetainedState(settings: Engine, topic: TopicInfo): 
     `the retention of topic ${topic.name} deletes records ${limits.join(" or ")}, so the value would disappear; ` +
     `run \`npx vitrine topics alter ${topic.name} --config retention.ms=-1 --config retention.bytes=-1\` to keep ` +
     "all of its records, or use a new topic, which is created compacted";
-  rejectRequest({ status: 409, slug: "topic-not-compacted", title: "Topic not compacted", detail });
+  rejectRequest("topic-not-compacted", detail);
 }
 
 /** A topic's metadata has only its overrides. They are all that is known if an attached cluster denies the rest. */

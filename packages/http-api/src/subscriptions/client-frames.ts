@@ -96,11 +96,7 @@ function schemaName(name: string, value: Record<string, unknown>): string {
 function unknownFrame(name: unknown): Problem {
   const text = typeof name === "string" ? name : "";
   const near = closest(text, NAMES);
-  return httpProblem({
-    status: 422,
-    slug: "unknown-frame",
-    title: "Unknown frame",
-    detail: `unknown client frame type t=${JSON.stringify(text.slice(0, 50))}`,
+  return httpProblem("unknown-frame", `unknown client frame type t=${JSON.stringify(text.slice(0, 50))}`, {
     hint: near === undefined ? `valid frame types are ${NAMES.join(", ")}` : `did you mean ${near}?`,
   });
 }

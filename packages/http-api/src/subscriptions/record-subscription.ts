@@ -30,7 +30,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     super(frame, socket, context);
     if (frame.mode === "sample" && frame.max_rate === undefined) {
       const detail = "mode sample requires max_rate, in records per second";
-      rejectRequest({ status: 422, slug: "invalid-frame", title: "Invalid subscription", detail });
+      rejectRequest("invalid-frame", detail, { title: "Invalid subscription" });
     }
     startsOf(frame.topics, frame.from);
   }
@@ -128,5 +128,5 @@ function checkPartitions(partitions: number): void {
   const detail =
     `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
     "topics or partitions";
-  rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
+  rejectRequest("too-many-partitions", detail);
 }

@@ -11,7 +11,7 @@ import { MemberSessions } from "../groups/member-sessions.ts";
 import type { SessionHost } from "./session.ts";
 
 const auth = (token = "token") => ({ t: "auth", token });
-const problemWith = (status: number) => ({ problem: httpProblem({ status, slug: "no", title: "No", detail: "no" }) });
+const problemWith = (status: number) => ({ problem: httpProblem("invalid-token", "no", { status }) });
 
 /** A user whose access the test changes through `state`. */
 function user(expiresInMs = 60_000) {

@@ -18,12 +18,9 @@ function parseFrom(text = "latest"): TailStart {
   const dateMs = /^\d{4}-\d\d-\d\d/.test(text) ? parseDateMs(text) : NaN;
   const timestampMs = /^\d{1,15}$/.test(text) ? Number(text) : (timeAgoMs(text) ?? dateMs);
   if (!Number.isNaN(timestampMs)) return { from: "timestamp", timestampMs };
-  return rejectRequest({
-    status: 422,
-    slug: "invalid-cursor",
-    title: "Invalid position",
-    detail:
-      `from ${JSON.stringify(text.slice(0, 100))} is not a valid position; use a cursor such as ` +
+  return rejectRequest(
+    "invalid-cursor",
+    `from ${JSON.stringify(text.slice(0, 100))} is not a valid position; use a cursor such as ` +
       "0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, a duration such as 1h, or a time such as 2026-11-20T09:30:00Z",
-  });
+  );
 }

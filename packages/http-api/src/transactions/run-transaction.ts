@@ -182,7 +182,7 @@ async function requireNoMembers(engine: Engine, group: string): Promise<void> {
 
 function callerGone(): Problem {
   const detail = "the client disconnected before the commit";
-  return httpProblem({ status: 408, slug: "caller-gone", title: "Client disconnected", detail, retriable: true });
+  return httpProblem("caller-gone", detail);
 }
 
 function aborted(problem: Problem): Problem {
@@ -195,11 +195,9 @@ function aborted(problem: Problem): Problem {
 
 /** Ignoring the header would suggest that the request is safe to repeat. */
 export function rejectIdempotencyKey(): never {
-  return rejectRequest({
-    status: 422,
-    slug: "invalid-parameter",
-    title: "Invalid parameter",
-    detail: "Idempotency-Key is not supported for transactions: a repeated request is a new transaction",
-    hint: "commit your consumed offsets in the same transaction, so that a retry resumes after them",
-  });
+  return rejectRequest(
+    "invalid-parameter",
+    "Idempotency-Key is not supported for transactions: a repeated request is a new transaction",
+    { hint: "commit your consumed offsets in the same transaction, so that a retry resumes after them" },
+  );
 }

@@ -1,7 +1,7 @@
 /**
  * Drives the `WriteQueue`: chooses between a WebSocket and HTTP, and opens a connection if it has none (WB5 to WB7).
  */
-import { httpProblem, type ProduceReply, type ServerFrame } from "@vitrine/api";
+import { clientProblem, isProblem, type ProduceReply, type ServerFrame } from "@vitrine/api";
 import { runningMs } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import type { ProducedRange } from "../browser-types.ts";
@@ -85,8 +85,7 @@ export class Producer {
     return new Promise((resolve, reject) => {
       if (this.#pendingBytes > PENDING_MIB_MAX * 2 ** 20) {
         const detail = `${PENDING_MIB_MAX} MiB of records are in progress; await earlier calls`;
-        const problem = { status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true };
-        throw new ProblemError(httpProblem(problem));
+        throw new ProblemError(clientProblem("too-many-requests", detail));
       }
       const count = (change: number) => {
         this.#pendingCalls += change;
@@ -195,7 +194,7 @@ export class Producer {
     } catch (error) {
       problem = (error as Partial<ProblemError>).problem;
     }
-    const isFromProxy = problem?.type === "/problems/unexpected-answer";
+    const isFromProxy = isProblem(problem, "unexpected-answer");
     const needsToken = problem?.status === 401 && token !== undefined && this.#mayRenew && !this.#wasTokenRejected;
     if (isFromProxy && [403, 404, 405].includes(problem!.status)) {
       this.#framesRouteAfterMs = performance.now() + UNAVAILABLE_MS;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type Routes, WriteQueue } from "./write-queue.ts";
 
 const WRITTEN = { offsets: [{ partition: 0, first_offset: 0, last_offset: 0, timestamp: 0 }] };
-const DENIED = httpProblem({ status: 403, slug: "denied", title: "", detail: "" });
+const DENIED = httpProblem("key-not-allowed", "");
 
 /** A queue with one call in flight. Calls are numbered from 1, and their body is their number. */
 function setUp(mayRenew = false) {

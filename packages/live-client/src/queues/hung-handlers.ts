@@ -1,5 +1,5 @@
 /** The handlers that ignore their timeout. JavaScript cannot end them, so a worker can only limit them (WK12). */
-import { httpProblem } from "@vitrine/api";
+import { clientProblem } from "@vitrine/api";
 import { ProblemError } from "../problem-error.ts";
 import { jobKey } from "./job-json.ts";
 import type { Job } from "./queue-types.ts";
@@ -25,6 +25,6 @@ export class HungHandlers {
     const detail =
       `${this.#keys.size} handlers are still running after jobTimeoutMs; ` +
       "restart the process, and make the handler end when job.signal fires";
-    throw new ProblemError(httpProblem({ status: 0, slug: "hung-handlers", title: "Hung handlers", detail }));
+    throw new ProblemError(clientProblem("hung-handlers", detail));
   }
 }

@@ -77,7 +77,7 @@ test("options get the API's names, and a delay is rounded up and limited", () =>
 test("WK5 errors of the server and of load are transient, and those of the request are not", () => {
   const errorOf = (status: number, slug = "any", retriable = false) =>
     new ProblemError({
-      ...httpProblem({ status, slug: "bad-request", title: "", detail: "" }),
+      ...httpProblem("bad-request", "", { status, title: "" }),
       type: `/problems/${slug}`,
       retriable,
     });

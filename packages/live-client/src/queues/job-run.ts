@@ -1,7 +1,7 @@
 /**
  * One delivery in a worker: runs the handler, extends the lock meanwhile, and acknowledges the outcome (WK2 to WK5).
  */
-import { type Acknowledgement, type AcknowledgementResult, httpProblem, type Problem } from "@vitrine/api";
+import { type Acknowledgement, type AcknowledgementResult, clientProblem, isProblem, type Problem } from "@vitrine/api";
 import { runningMs, setRunningTimeout } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import { definedFields } from "../defined-fields.ts";
@@ -217,13 +217,13 @@ function errorOf(cause: unknown): Error {
 
 function endsDelivery(error: unknown): error is ProblemError {
   if (!(error instanceof ProblemError)) return false;
-  const { status, type } = error.problem;
-  return (status === 409 || status === 410) && type !== "/problems/renewal-disabled";
+  const { status } = error.problem;
+  return (status === 409 || status === 410) && !isProblem(error.problem, "renewal-disabled");
 }
 
 function lockExpired(lockMs: number): ProblemError {
   const detail =
     `the job's lock of ${lockMs} ms expired before it could be extended; ` +
     "if the handler blocks the event loop, use a longer lock";
-  return new ProblemError(httpProblem({ status: 0, slug: "lock-expired", title: "Lock expired", detail }));
+  return new ProblemError(clientProblem("lock-expired", detail));
 }

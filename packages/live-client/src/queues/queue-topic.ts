@@ -1,4 +1,5 @@
 /** Finds the topic that a queue reads, for `add` (WK14). */
+import { isProblem } from "@vitrine/api";
 import { RetryPeriod } from "@vitrine/core/running-time";
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
@@ -32,8 +33,8 @@ async function lookUp(http: HttpQueue, requested: string | undefined): Promise<s
     // A producer may have no permission on the queue, and a 0.6.0 server lacks the route. It can still write to
     // the topic that it expects, but must not create that: the queue would then be one that reads another topic.
     const topic = requested ?? http.queue;
-    const { status, type } = error instanceof ProblemError ? error.problem : { status: 0, type: "" };
-    if ((status === 403 || type === "/problems/unknown-path") && (await http.hasTopic(topic))) return topic;
+    const problem = error instanceof ProblemError ? error.problem : null;
+    if ((problem?.status === 403 || isProblem(problem, "unknown-path")) && (await http.hasTopic(topic))) return topic;
     throw error;
   }
 }

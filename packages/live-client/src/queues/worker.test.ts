@@ -18,7 +18,7 @@ afterEach(() => {
 
 const tick = (ms = 0) => vi.advanceTimersByTimeAsync(ms);
 const failure = (status: number, slug: string) =>
-  new ProblemError(httpProblem({ status, slug, title: slug, detail: slug }));
+  new ProblemError({ ...httpProblem("bad-request", slug, { status, title: slug }), type: `/problems/${slug}` });
 const DISCONNECTED = new ProblemError(noResponse("POST", "/"));
 
 class Scenario implements QueueCalls {

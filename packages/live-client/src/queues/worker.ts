@@ -1,4 +1,5 @@
 /** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13). */
+import { isProblem } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
 import { notifyAll } from "../notify-listeners.ts";
@@ -128,7 +129,7 @@ class Worker<Value> {
         return parseJobs(await this.#request(request, signal));
       } catch (error) {
         if (signal.aborted) break;
-        if (error instanceof ProblemError && error.problem.type === "/problems/worker-busy") return null;
+        if (error instanceof ProblemError && isProblem(error.problem, "worker-busy")) return null;
         if (!isTransient(error)) throw error;
         if (error.problem.type !== reportedType) this.#host.onError(error);
         reportedType = error.problem.type;

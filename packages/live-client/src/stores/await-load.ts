@@ -1,5 +1,5 @@
 /** `load()` of both stores (PW11), and the same wait for a store that joins a running selection (SO7). */
-import { httpProblem, parseCursor } from "@vitrine/api";
+import { clientProblem, parseCursor } from "@vitrine/api";
 import { setRunningTimeout } from "@vitrine/core/running-time";
 import type { ConsumerRecord, Problem, Subscription } from "../browser-types.ts";
 import type { ProblemError } from "../problem-error.ts";
@@ -159,5 +159,5 @@ class Remainder {
 function timeoutOf({ staleReason, error }: SubscriptionState, waitedMs: number): ProblemError {
   const cause = error?.detail ?? "check the connection and the cluster";
   const detail = `the store has not caught up after ${waitedMs / 1_000} s (staleReason: ${staleReason}); ${cause}`;
-  return storeError(httpProblem({ status: 0, slug: "store-timeout", title: "Load failed", detail, retriable: true }));
+  return storeError(clientProblem("store-timeout", detail));
 }

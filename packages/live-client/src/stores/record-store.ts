@@ -2,7 +2,7 @@
  * The lifecycle that both stores share (CS1 to CS4). The records and the cursors after them always change together, so
  * the subscription can be closed and opened at any time.
  */
-import { httpProblem, parseCursor } from "@vitrine/api";
+import { clientProblem, isProblem, parseCursor } from "@vitrine/api";
 import type {
   ConnectionStatus,
   ConsumerRecord,
@@ -319,7 +319,7 @@ export abstract class RecordStore<Value, View extends object> {
     else if (!wasLive && state === "live" && status === "error" && error?.status === 403) this.#restart();
     if (state !== "unauthorized" || this.#state.error) return;
     const detail = `${reason}; sign in, and call renewToken()`;
-    this.onRetry(httpProblem({ status: 401, slug: "no-token", title: "No token", detail, retriable: true }));
+    this.onRetry(clientProblem("no-token", detail));
   }
 
   #resumedFrom(from: SubscribeOptions["from"]): Record<string, From> {
@@ -343,7 +343,7 @@ export abstract class RecordStore<Value, View extends object> {
   }
 
   #fail(error: Problem): void {
-    if (error.status === 403 || error.type.endsWith("connection-refused")) this.#dropRecords();
+    if (error.status === 403 || isProblem(error, "connection-refused")) this.#dropRecords();
     this.update({ status: "error", error });
     // If it throws, the stores that share the subscription must still get the error.
     notifyAll([this.#options.onError ?? logProblem], (onError) => onError(error));

@@ -1,5 +1,5 @@
 /** What a store can write without changing a value by accident, and the errors of its writes (PW6, PW8). */
-import { httpProblem, parseValue, valueJson } from "@vitrine/api";
+import { clientProblem, parseValue, valueJson } from "@vitrine/api";
 import type { ConsumerRecord, Problem } from "../browser-types.ts";
 import { typeName } from "../platform.ts";
 import { ProblemError } from "../problem-error.ts";
@@ -10,17 +10,17 @@ import type { LatestStoreOptions } from "./store-types.ts";
 export type Json = string | undefined;
 
 const PROBLEMS = {
-  late: [0, "store-timeout", "it could not be sent for 40 s; check the connection and the cluster"],
-  contended: [412, "too-many-conflicts", "other writers kept changing it first; spread the writes over more keys"],
-  hidden: [409, "write-hidden", "another partition keeps getting records of this key with later timestamps"],
-  full: [429, "too-many-requests", "10,000 writes are pending; await earlier ones"],
+  late: ["store-timeout", "it could not be sent for 40 s; check the connection and the cluster"],
+  contended: ["too-many-conflicts", "other writers kept changing it first; spread the writes over more keys"],
+  hidden: ["write-hidden", "another partition keeps getting records of this key with later timestamps"],
+  full: ["too-many-requests", "10,000 writes are pending; await earlier ones"],
 } as const;
 
 export function writeProblem(reason: keyof typeof PROBLEMS, key: string): Problem {
-  const [status, slug, cause] = PROBLEMS[reason];
+  const [slug, cause] = PROBLEMS[reason];
   const outcome = reason === "hidden" ? "is stored, but hidden" : "did not complete";
   const detail = `the write of key ${JSON.stringify(key)} ${outcome}: ${cause}`;
-  return httpProblem({ status, slug, title: "Write failed", detail, retriable: true });
+  return clientProblem(slug, detail, { title: "Write failed" });
 }
 
 export function storeError(problem: Problem, isStored = false): ProblemError {
@@ -29,7 +29,7 @@ export function storeError(problem: Problem, isStored = false): ProblemError {
 
 export function clientClosed(): Problem {
   const detail = "the client is closed; await a store's calls before close()";
-  return httpProblem({ status: 0, slug: "client-closed", title: "Client closed", detail });
+  return clientProblem("client-closed", detail);
 }
 
 export function valueOf<Value>(json: Json): Value | undefined {

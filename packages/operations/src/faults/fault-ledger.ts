@@ -24,12 +24,10 @@ export class FaultLedger {
   add(given: FaultBody, wallMs: number): FaultState {
     const body = readRule(given);
     if (this.activeRules().length >= FAULT_LIMITS.activeRules)
-      rejectRequest({
-        status: 409,
-        slug: "too-many-fault-rules",
-        title: "Too many fault rules",
-        detail: `the limit of ${FAULT_LIMITS.activeRules} active fault rules has been reached; remove some first`,
-      });
+      rejectRequest(
+        "too-many-fault-rules",
+        `the limit of ${FAULT_LIMITS.activeRules} active fault rules has been reached; remove some first`,
+      );
     const id = ++this.#lastId;
     const fault: Entry["fault"] = {
       id,

@@ -101,7 +101,7 @@ export class FaultRules {
     const ids = new Set([...processes, ...this.#engine.brokers()].map(({ id }) => id));
     if (ids.has(broker)) return;
     const detail = `broker ${broker} does not exist; the ids are ${[...ids].join(", ")}`;
-    rejectRequest({ status: 404, slug: "unknown-process", title: "Unknown process", detail });
+    rejectRequest("unknown-process", detail);
   }
 
   #setRegistryOutage(mode: OutageMode | null): void {

@@ -87,7 +87,7 @@ function rejectChoice(field: string, value: string, what: string, choices: reado
 
 function reject(field: string, detail: string, hint?: string, extra = {}): never {
   const errors = [{ pointer: `/${field}`, detail }];
-  rejectRequest({ status: 422, slug: "invalid-fault-rule", title: "Invalid fault rule", detail, hint, errors, extra });
+  rejectRequest("invalid-fault-rule", detail, { hint, errors, extra });
 }
 
 /** The form in which the nodes get a rule that `readRule` has checked. */

@@ -101,13 +101,7 @@ export function offsetChange(
 }
 
 export function invalidField(pointer: string, detail: string) {
-  return httpProblem({
-    status: 422,
-    slug: "invalid-body",
-    title: "Invalid body",
-    detail: `${pointer} ${detail}`,
-    errors: [{ pointer, detail }],
-  });
+  return httpProblem("invalid-body", `${pointer} ${detail}`, { errors: [{ pointer, detail }] });
 }
 
 /**

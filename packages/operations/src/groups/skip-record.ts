@@ -21,7 +21,6 @@ import { invalidField, offsetChange } from "./reset-offsets.ts";
 const TIMEOUT_MS = 5_000;
 /** Longer than the clients' default `auto.commit.interval.ms`. */
 const WATCH_MS = 6_000;
-const CONFLICT = { status: 409, slug: "not-skipped", title: "Record was not skipped" };
 
 export async function skipRecord(
   admin: Admin,
@@ -62,7 +61,7 @@ async function checkNextRecord(admin: Admin, group: string, body: SkipRecordBody
   const isLater = from === undefined && next !== undefined && offset !== undefined && offset > next;
   const advice = isLater ? `. To skip offsets ${next} to ${offset} together, add "from":${next}` : "";
   const detail = `in ${topic}-${partition}, group ${group} ${state}; its offset was not changed${advice}`;
-  return rejectRequest({ ...CONFLICT, detail });
+  return rejectRequest("not-skipped", detail);
 }
 
 /**
@@ -73,7 +72,7 @@ async function countOthers(admin: Admin, body: SkipRecordBody, from: number, off
   if (from === offset) return 0;
   if ((await nextRecordOffset(admin, body, offset)) !== offset) {
     const detail = `${body.topic}-${body.partition} has no committed record at offset ${offset}; nothing was skipped`;
-    return rejectRequest({ ...CONFLICT, detail });
+    return rejectRequest("not-skipped", detail);
   }
   const search = await searchPartition(admin, body, { from, until: offset, limit: Infinity });
   for (const signal = AbortSignal.timeout(TIMEOUT_MS); !search.isDone;) {
@@ -123,7 +122,7 @@ async function watchGroup(admin: Admin, group: string, body: SkipRecordBody, aft
     return { caught_up: (await nextRecordOffset(admin, body, after).catch(() => after)) === undefined };
   const moved = `moved ${topic}-${partition} back to offset ${current}`;
   const detail = `a consumer of group ${group} ${moved}; stop it, and skip again`;
-  return rejectRequest({ ...CONFLICT, detail, sideEffects: "applied" });
+  return rejectRequest("not-skipped", detail, { sideEffects: "applied" });
 }
 
 /** A committed offset may point to a transaction marker, or to an aborted or removed record. */

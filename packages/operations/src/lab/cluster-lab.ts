@@ -104,10 +104,8 @@ export class ClusterLab implements Lab {
 function problemOf(scenario: LabScenarioName, error: unknown) {
   const expected = expectedProblem(error);
   if (expected !== null) return expected;
-  return httpProblem({
-    status: 500,
-    slug: "lab-failed",
-    title: "The scenario failed",
-    detail: `${scenario} did not finish: ${error instanceof Error ? error.message : String(error)}`,
-  });
+  return httpProblem(
+    "lab-failed",
+    `${scenario} did not finish: ${error instanceof Error ? error.message : String(error)}`,
+  );
 }

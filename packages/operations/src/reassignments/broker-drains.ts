@@ -40,16 +40,13 @@ export class BrokerDrains {
     const offline = (await this.#partitionsOn(id)).filter(({ leader }) => leader === -1);
     const names = offline.slice(0, NAMED_MAX).map(({ name }) => name);
     if (offline.length > 0)
-      rejectRequest({
-        status: 409,
-        slug: "last-copy",
-        title: "The broker may have the last copy",
-        detail:
-          `broker ${id} may have the last copy of ` +
+      rejectRequest(
+        "last-copy",
+        `broker ${id} may have the last copy of ` +
           `${countedWithInternal(offline.length, internalCount(offline), "offline partition")}: ` +
           `${names.join(", ")}${offline.length > NAMED_MAX ? ", ..." : ""}`,
-        hint: "start the brokers of those partitions, or delete their topics to give the records up",
-      });
+        { hint: "start the brokers of those partitions, or delete their topics to give the records up" },
+      );
     if (!this.#cordoned().includes(id)) await this.#checkWithOtherDrains(id, body);
     return this.#reassignments.plan({ ...body, empty: [id] });
   }
@@ -139,7 +136,7 @@ export class BrokerDrains {
     const held = await this.#partitionsOn(id);
     await this.#rejectVoter(id);
     const replicas = countedWithInternal(held.length, internalCount(held), "replica");
-    if (held.length > 0) conflict("broker-not-drained", `broker ${id} has ${replicas}; drain it first`);
+    if (held.length > 0) rejectRequest("broker-not-drained", `broker ${id} has ${replicas}; drain it first`);
     // The server that set the throttle may have stopped before it could remove it.
     if ((await this.#admin.listReassignments()).length === 0)
       await this.#reassignments.start({ throttle: null }, this.#admin, "own");
@@ -175,7 +172,10 @@ export class BrokerDrains {
 
   async #rejectVoter(id: number): Promise<void> {
     if (await this.#isVoter(id))
-      conflict("broker-is-voter", `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`);
+      rejectRequest(
+        "broker-is-voter",
+        `broker ${id} is a voter, and the voters are fixed; drain or replace it instead`,
+      );
   }
 
   async #isVoter(id: number): Promise<boolean> {
@@ -190,8 +190,4 @@ export class BrokerDrains {
     await this.#admin.alterConfigs([{ type: "broker", name: String(id), changes, errorPrefix }]);
     await this.#admin.awaitMetadata(() => (this.#admin.engine.broker(id)?.cordoned ?? false) === isOn);
   }
-}
-
-function conflict(slug: string, detail: string): never {
-  return rejectRequest({ status: 409, slug, title: "The broker cannot be removed", detail });
 }

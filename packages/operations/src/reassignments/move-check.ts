@@ -65,11 +65,7 @@ function fallsBelowMinIsr(change: ClusterPartition, { live, isKafka }: ReadGoal,
 export function rejectUnsafe(all: readonly ReassignmentRisk[], force = false): void {
   const risks = all.filter(({ fix }) => fix !== undefined);
   if (force || risks.length === 0) return;
-  rejectRequest({
-    status: 409,
-    slug: "unsafe-reassignment",
-    title: "Records or writes are at risk",
-    detail: `${risks.map(({ text }) => text).join(" ")} Nothing was changed`,
+  rejectRequest("unsafe-reassignment", `${risks.map(({ text }) => text).join(" ")} Nothing was changed`, {
     hint: `${risks.map(({ fix }) => fix).join("; ")}. To accept the risk, set force (--force on the command line)`,
     extra: { risks },
   });

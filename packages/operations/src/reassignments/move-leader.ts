@@ -8,7 +8,7 @@ export async function moveLeader(admin: Admin, { topic, partition }: TopicPartit
   const { engine } = admin;
   const reject: (reason: string) => never = (reason) => {
     const detail = `the leader of ${topic}-${partition} cannot move: ${reason}`;
-    return rejectRequest({ status: 409, slug: "leader-not-movable", title: "Cannot move the leader", detail });
+    return rejectRequest("leader-not-movable", detail);
   };
   // A new replica order would replace the reassignment's target.
   if ((await admin.listReassignments()).some((one) => one.topic === topic && one.partition === partition))

@@ -151,14 +151,11 @@ function checkReplicas(
       reject(`${name} cannot be assigned to unknown broker ${id}; the brokers are ${ids.join(", ")}`);
   }
   if (before !== undefined && before.join() !== now.join())
-    rejectRequest({
-      status: 409,
-      slug: "plan-outdated",
-      title: "The plan is out of date",
-      detail: `${name} is now on brokers ${now.join(", ")}, but the plan expects ${before.join(", ")}; nothing was moved`,
-      hint: "generate a new plan",
-      extra: { topic, partition, replicas: now },
-    });
+    rejectRequest(
+      "plan-outdated",
+      `${name} is now on brokers ${now.join(", ")}, but the plan expects ${before.join(", ")}; nothing was moved`,
+      { hint: "generate a new plan", extra: { topic, partition, replicas: now } },
+    );
 }
 
 function plannedReplicas(

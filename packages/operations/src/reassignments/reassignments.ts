@@ -84,13 +84,11 @@ export class Reassignments {
         (leaving === undefined || move.removing.includes(leaving)),
     );
     if (chosen.length > partitionsMax)
-      rejectRequest({
-        status: 412,
-        slug: "precondition-failed",
-        title: "Precondition failed",
-        detail: `${counted(chosen.length, "reassignment")} would be cancelled, but at most ${partitionsMax} may be`,
-        hint: "check the reassignments in progress, and try again",
-      });
+      rejectRequest(
+        "precondition-failed",
+        `${counted(chosen.length, "reassignment")} would be cancelled, but at most ${partitionsMax} may be`,
+        { hint: "check the reassignments in progress, and try again" },
+      );
     const goal = await readGoal(this.#admin.engine, { partitions: [] }, inProgress);
     const keys = new Set(chosen.map((move) => partitionKey(move.topic, move.partition)));
     const originals = goal.partitions.map((one) => [partitionKey(one.topic, one.partition), one.original] as const);

@@ -173,12 +173,7 @@ function partitionList(names: readonly string[]): string {
 }
 
 function nothingCompacted(topic: string, notes: readonly string[]) {
-  return httpProblem({
-    status: 503,
-    slug: "not-compacted",
-    title: "No replica was compacted",
-    detail: `no replica of ${topic} was compacted. ${notes.join(" ")}`,
-    retriable: true,
+  return httpProblem("not-compacted", `no replica of ${topic} was compacted. ${notes.join(" ")}`, {
     // A broker may have received the request although its response is missing.
     sideEffects: "possible",
   });

@@ -208,11 +208,7 @@ export function checkTopic({ queue, topics }: QueueTarget, requested: string | u
   const names = topics.map(({ name }) => name);
   if (requested === undefined || names.includes(requested)) return;
   throwProblem(
-    httpProblem({
-      status: 409,
-      slug: "queue-exists",
-      title: "Queue exists",
-      detail: `queue ${queue} already exists for topic ${names.join(", ")}, not ${requested}`,
+    httpProblem("queue-exists", `queue ${queue} already exists for topic ${names.join(", ")}, not ${requested}`, {
       hint: "use another name, or delete the queue first",
     }),
   );

@@ -3,24 +3,19 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import type { JobSource } from "./headers.ts";
 
 export function redriveInProgress(queue: string): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "redrive-in-progress",
-    title: "Redrive in progress",
-    detail: `another redrive of ${queue} is in progress`,
+  return httpProblem("redrive-in-progress", `another redrive of ${queue} is in progress`, {
     hint: "retry when it has finished; if its server has crashed, its lock expires within about a minute",
-    retriable: true,
   });
 }
 
 export function unknownDeadJob(queue: string, { partition, offset }: { partition: number; offset: number }): Problem {
-  return httpProblem({
-    status: 404,
-    slug: "unknown-job",
-    title: "Unknown job",
-    detail: `queue ${queue} has no dead job at partition ${partition}, offset ${offset}; it may have been redriven or discarded`,
-    hint: `use a job's partition and offset from GET /queues/${encodeURIComponent(queue)}/dead, not those of its source`,
-  });
+  return httpProblem(
+    "unknown-job",
+    `queue ${queue} has no dead job at partition ${partition}, offset ${offset}; it may have been redriven or discarded`,
+    {
+      hint: `use a job's partition and offset from GET /queues/${encodeURIComponent(queue)}/dead, not those of its source`,
+    },
+  );
 }
 
 export function needsCopy({ topic, partition, offset }: JobSource): Problem {
@@ -31,31 +26,21 @@ export function needsCopy({ topic, partition, offset }: JobSource): Problem {
 }
 
 export function needCopies(count: number): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "job-needs-copy",
-    title: "Job needs a copy",
-    detail: `the topic no longer has the original record of ${count} dead ${count === 1 ? "job" : "jobs"}`,
-    hint: "add ?mode=copy to append the dead letter's copy to the topic, whose other readers then receive it too",
-  });
+  return httpProblem(
+    "job-needs-copy",
+    `the topic no longer has the original record of ${count} dead ${count === 1 ? "job" : "jobs"}`,
+    { hint: "add ?mode=copy to append the dead letter's copy to the topic, whose other readers then receive it too" },
+  );
 }
 
 export function cannotReturn(reason: string): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "job-cannot-return",
-    title: "Job cannot be retried",
-    detail: reason,
-    hint: "add the job again, and discard this one",
-  });
+  return httpProblem("job-cannot-return", reason, { hint: "add the job again, and discard this one" });
 }
 
 export function tooScattered(queue: string, ranges: number): Problem {
-  return httpProblem({
-    status: 409,
-    slug: "dead-jobs-scattered",
-    title: "Too many dead jobs handled out of order",
-    detail: `queue ${queue} cannot store ${ranges} separate ranges of retried and discarded jobs`,
-    hint: "retry or discard the oldest dead jobs first, or redrive them with ?mode=copy",
-  });
+  return httpProblem(
+    "dead-jobs-scattered",
+    `queue ${queue} cannot store ${ranges} separate ranges of retried and discarded jobs`,
+    { hint: "retry or discard the oldest dead jobs first, or redrive them with ?mode=copy" },
+  );
 }

@@ -1,10 +1,9 @@
 /** Stores the locks that a leader granted just before it lost its partition (SH41). */
+import { isProblem } from "@vitrine/api";
 import type { ShareFetchResponsePartitionData } from "@vitrine/protocol/types";
 import type { Settled } from "./settler.ts";
 
 type Ranges = ShareFetchResponsePartitionData["acquiredRecords"];
-
-const LOST = new Set(["/problems/job-redelivered", "/problems/job-completed", "/problems/stale-receipt"]);
 
 /** Extends each lock at the current leader. Returns the records, except those that the lease is known to have lost. */
 export async function confirmLocks(
@@ -15,7 +14,8 @@ export async function confirmLocks(
     Array.from({ length: lastOffset - firstOffset + 1 }, async (_, index) => {
       const offset = firstOffset + index;
       const settled = await extend(offset, deliveryCount);
-      const isLost = "problem" in settled && LOST.has(settled.problem.type);
+      const isLost =
+        "problem" in settled && isProblem(settled.problem, "job-redelivered", "job-completed", "stale-receipt");
       return isLost ? [] : [{ firstOffset: offset, lastOffset: offset, deliveryCount }];
     }),
   );

@@ -44,19 +44,16 @@ function notDelayed(queue: string, job: JobSource, status: string): Problem {
   const hint = `GET /queues/${encodeURIComponent(queue)}/jobs?state=delayed lists the delayed jobs`;
   if (status === "stale") {
     const detail = `queue ${queue} has no ${nameOf(job)}`;
-    return httpProblem({ status: 404, slug: "unknown-job", title: "Unknown job", detail, hint });
+    return httpProblem("unknown-job", detail, { hint });
   }
   const detail = `the ${nameOf(job)} is already ${status === "redelivered" ? "in flight" : "complete"}`;
-  return httpProblem({ status: 409, slug: "job-not-delayed", title: "Job not delayed", detail, hint });
+  return httpProblem("job-not-delayed", detail, { hint });
 }
 
 function notReady(job: JobSource): Problem {
-  return httpProblem({
-    status: 503,
-    slug: "redrive-not-ready",
-    title: "Job cannot return yet",
-    detail: `the ${nameOf(job)} is still being dead-lettered, or its partition has too many open jobs`,
-    hint: "retry when the workers have completed some jobs",
-    retriable: true,
-  });
+  return httpProblem(
+    "redrive-not-ready",
+    `the ${nameOf(job)} is still being dead-lettered, or its partition has too many open jobs`,
+    { hint: "retry when the workers have completed some jobs" },
+  );
 }

@@ -51,13 +51,10 @@ type Outcome = SettleResult | LeaderError;
 
 const NOT_SENT: LeaderError = { error: "not-sent", message: null };
 const NO_RESULT: LeaderError = { error: "UNKNOWN_SERVER_ERROR", message: "the response has no result" };
-const OVERLOADED = httpProblem({
-  status: 503,
-  slug: "too-many-acknowledgements",
-  title: "Too many acknowledgements",
-  detail: `${PENDING_MAX} acknowledgements of this caller are already in progress in this process`,
-  retriable: true,
-});
+const OVERLOADED = httpProblem(
+  "too-many-acknowledgements",
+  `${PENDING_MAX} acknowledgements of this caller are already in progress in this process`,
+);
 
 export class Settler {
   readonly #engine: Engine;

@@ -2,7 +2,7 @@
 import { httpProblem, type Problem, ProblemError } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { FastifyReply } from "fastify";
-import { ERROR_CODES, SqlError } from "../language/errors.ts";
+import { ERROR_CODES, type ErrorCode, SqlError } from "../language/errors.ts";
 import { isReadOnly } from "../language/statement.ts";
 import type { Entity } from "./entities.ts";
 
@@ -17,14 +17,6 @@ export class StatementError extends SqlError {
     this.entities = entities;
   }
 }
-
-const RETRIABLE: ReadonlySet<SqlError["code"]> = new Set([
-  "tooManyPushQueries",
-  "tooManyRequests",
-  "catchUpTimeout",
-  "notReady",
-  "shuttingDown",
-]);
 
 export function badRequest(reason: string): SqlError {
   return new SqlError(reason, undefined, "badRequest");
@@ -52,18 +44,18 @@ export function ksqlError(error: SqlError) {
     : { "@type": "generic_error", ...common };
 }
 
+/** "notReady" is "not-ready". */
+type Dashed<Name> = Name extends `${infer First}${infer Rest}`
+  ? `${First extends Lowercase<First> ? First : `-${Lowercase<First>}`}${Dashed<Rest>}`
+  : "";
+
 export function problemOf(error: SqlError): Problem {
-  const words = error.code.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const status = statusOf(error);
+  const name = error.code.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) as Dashed<ErrorCode>;
   const isStatement = error instanceof StatementError;
   const hasChanged = isStatement && error.entities.some((entity) => CHANGES.has(entity["@type"]));
-  const mayHaveChanged = isStatement && status >= 500 && !isReadOnly(error.statementText);
-  return httpProblem({
-    status,
-    slug: `sql-${words.replaceAll(" ", "-")}`,
-    title: words[0]!.toUpperCase() + words.slice(1),
-    detail: error.message,
-    retriable: RETRIABLE.has(error.code) && !hasChanged,
+  const mayHaveChanged = isStatement && statusOf(error) >= 500 && !isReadOnly(error.statementText);
+  return httpProblem(`sql-${name}`, error.message, {
+    ...(hasChanged && { retriable: false }),
     sideEffects: hasChanged || mayHaveChanged ? "possible" : "none",
     extra: { ...error.at, error_code: ERROR_CODES[error.code], ...(isStatement && { results: error.entities }) },
   });

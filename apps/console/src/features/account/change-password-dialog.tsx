@@ -1,3 +1,4 @@
+import { isProblem } from "@vitrine/api";
 import { useState } from "react";
 import { changeSession, refreshSession } from "../../access/session.ts";
 import { connection } from "../../live/connection.ts";
@@ -21,7 +22,7 @@ export function ChangePasswordDialog({ name, onClose }: { name: string; onClose:
       connection.reconnect();
     },
     fields: { "/current_password": form.current, "/password": form.password },
-    fieldOf: ({ type }) => (type.endsWith("/wrong-password") ? "/current_password" : null),
+    fieldOf: (problem) => (isProblem(problem, "wrong-password") ? "/current_password" : null),
     showsErrorInline: true,
   });
   const input = (field: keyof typeof form) => ({

@@ -159,13 +159,7 @@ describe("a run", () => {
   });
 
   test("IM6 a record that may have been written is not counted as rejected", async () => {
-    const error = httpProblem({
-      status: 504,
-      slug: "timeout",
-      title: "Timeout",
-      detail: "late",
-      sideEffects: "possible",
-    });
+    const error = httpProblem("answer-lost", "late", { status: 504, title: "Timeout", sideEffects: "possible" });
     const report = await run("1\n2\n", () => Promise.resolve(`{"n":0}\n${JSON.stringify({ n: 1, error })}\n`));
     expect(report).toMatchObject({
       phase: "failed",
@@ -175,7 +169,7 @@ describe("a run", () => {
   });
 
   test("IM6 the import stops at a record that the server rejects", async () => {
-    const error = httpProblem({ status: 422, slug: "schema-mismatch", title: "Mismatch", detail: "no" });
+    const error = httpProblem("schema-mismatch", "no", { status: 422, title: "Mismatch" });
     const problem = { ...error, error, records: 2, taken: 1, receipts: [{ n: 0 }, { n: 1, error }] };
     const report = await run(numbers(1_500), () => Promise.reject(new ProblemError(problem)));
     expect(report).toMatchObject({

@@ -1,5 +1,5 @@
 /** The buttons that change one job. */
-import type { OpenJob, QueueDetail } from "@vitrine/api";
+import { isProblem, type OpenJob, type QueueDetail } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { useState } from "react";
 import { onGroup, onTopic } from "../../access/permission.ts";
@@ -31,7 +31,7 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
     request: (http) => http.text("DELETE", path),
     done: () => `Job ${recordLabel(job.source)} was discarded`,
   });
-  const lacksRecord = retry.error instanceof ProblemError && retry.error.problem.type.endsWith("/job-needs-copy");
+  const lacksRecord = retry.error instanceof ProblemError && isProblem(retry.error.problem, "job-needs-copy");
   if (lacksRecord && !needsCopy) setNeedsCopy(true);
   const disabledReason = isOnKafka
     ? "Apache Kafka cannot change single jobs."

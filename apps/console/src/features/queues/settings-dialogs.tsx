@@ -1,5 +1,5 @@
 import { useNavigate } from "@tanstack/react-router";
-import type { CreateQueueBody, QueueDetail, QueueSettings, QueueSummary } from "@vitrine/api";
+import { type CreateQueueBody, isProblem, type QueueDetail, type QueueSettings, type QueueSummary } from "@vitrine/api";
 import { checkTopicName } from "@vitrine/core";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
@@ -35,7 +35,7 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
     done: () => `Queue ${queue} was created`,
     onDone: () => void navigate({ to: "/c/$id/queues/$queue", params: { queue }, replace: true }),
     fields: { "/name": queue, "/topic": topic || queue, ...fieldsOf(draft) },
-    fieldOf: ({ type }) => (/\/(queue-exists|not-a-queue)$/.test(type) ? "/name" : null),
+    fieldOf: (problem) => (isProblem(problem, "queue-exists", "not-a-queue") ? "/name" : null),
     showsErrorInline: true,
   });
   const isSent = create.isPending || create.result !== undefined;

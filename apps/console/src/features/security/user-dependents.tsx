@@ -1,4 +1,4 @@
-import type { UserDependents } from "@vitrine/api";
+import { isProblem, type UserDependents } from "@vitrine/api";
 import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
@@ -24,7 +24,7 @@ export function useTransfer(name: string) {
       `Transferred ${plural(queues.length, "queue")} and ${plural(queries.length, "query", "queries")} to ${to}`,
     onDone: () => setTyped(""),
     fields: { "/to": to },
-    fieldOf: ({ type }) => (type.endsWith("/invalid-owner") ? "/to" : null),
+    fieldOf: (problem) => (isProblem(problem, "invalid-owner") ? "/to" : null),
     showsErrorInline: true,
   });
   return { name, typed, setTyped, to, transfer };

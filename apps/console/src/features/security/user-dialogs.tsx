@@ -1,4 +1,4 @@
-import type { PutUserBody, UserRow } from "@vitrine/api";
+import { isProblem, type PutUserBody, type UserRow } from "@vitrine/api";
 import type { Role } from "@vitrine/security/acl";
 import { type ReactNode, useState } from "react";
 import { useUser } from "../../access/use-access.ts";
@@ -163,7 +163,7 @@ function PutUserDialog({
     done: () => done,
     onDone: dialog.onClose,
     fields: { "/name": name },
-    fieldOf: ({ type }) => (expects === "none" && /\/(user-exists|invalid-user)$/.test(type) ? "/name" : null),
+    fieldOf: (problem) => (expects === "none" && isProblem(problem, "user-exists", "invalid-user") ? "/name" : null),
     showsErrorInline: true,
   });
   const user = save.preview?.data;

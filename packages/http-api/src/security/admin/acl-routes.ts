@@ -71,7 +71,7 @@ export const aclRoutes: FastifyPluginAsyncTypebox = async (app) => {
       for (const [index, acl] of acls.entries()) {
         const detail = aclMistake(acl);
         const errors = [{ pointer: `/acls/${index}`, detail: detail ?? "" }];
-        if (detail !== null) rejectRequest({ status: 422, slug: "invalid-acl", title: "Invalid ACL", detail, errors });
+        if (detail !== null) rejectRequest("invalid-acl", detail, { errors });
       }
       rejectUnsupportedSubjects(admin, acls);
       await admin.createAcls(acls);
@@ -90,12 +90,10 @@ export const aclRoutes: FastifyPluginAsyncTypebox = async (app) => {
     config: { permission: ADMINISTRATOR_ONLY, audit: "detailed" },
     async handler({ query, admin }) {
       if (query.principal === undefined && query.resource_name === undefined)
-        rejectRequest({
-          status: 422,
-          slug: "filter-required",
-          title: "Filter required",
-          detail: "deleting ACLs requires principal or resource_name, so that a mistake cannot delete all of them",
-        });
+        rejectRequest(
+          "filter-required",
+          "deleting ACLs requires principal or resource_name, so that a mistake cannot delete all of them",
+        );
       const deleted = await deleteAcls(admin, filterOf(query));
       await awaitVisible(admin, async () => (await admin.describeAcls(filterOf(query))).length === 0);
       return { acls: deleted.map(aclRow) };

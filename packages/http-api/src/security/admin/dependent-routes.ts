@@ -100,5 +100,5 @@ async function checkQueue({ context, services }: FastifyRequest, queue: string, 
 }
 
 function rejectOwner(detail: string): never {
-  return rejectRequest({ status: 422, slug: "invalid-owner", title: "Invalid owner", detail });
+  return rejectRequest("invalid-owner", detail);
 }

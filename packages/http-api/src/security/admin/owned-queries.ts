@@ -17,7 +17,6 @@ export async function ownedQueries(
   if (![...request.engine.topics()].some(({ name }) => COMMAND_TOPIC.test(name))) return [];
   const method = query.to === undefined ? "GET" : "POST";
   const path = `/sql/ownership?${new URLSearchParams(query).toString()}`;
-  const invalid = { slug: "invalid-owner", title: "Invalid owner" } as const;
-  const call = { method, path, timeoutMs: RESPONSE_MS, invalid } as const;
+  const call = { method, path, timeoutMs: RESPONSE_MS, invalid: "invalid-owner" } as const;
   return (await callSql<{ queries: string[] }>(request, addresses, call)).queries;
 }

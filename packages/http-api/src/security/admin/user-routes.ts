@@ -53,7 +53,7 @@ export const userRoutes: FastifyPluginAsyncTypebox = async (app) => {
   const checkCaller = (caller: Principal, name: string, action: "enable" | "disable" | "delete") => {
     if (action !== "enable" && caller.type === "User" && userNames(caller.name, caller.sso).includes(name)) {
       const detail = `you are signed in as ${name}; sign in as another administrator to ${action} this user`;
-      rejectRequest({ status: 409, slug: "own-user", title: `Cannot ${action} your own user`, detail });
+      rejectRequest("own-user", detail, { title: `Cannot ${action} your own user` });
     }
     if (isSuperUser(name) && (caller.scope !== undefined || !local?.authorizer.isSuperUser(caller)))
       rejectSuperUser(name);
@@ -114,12 +114,7 @@ export const userRoutes: FastifyPluginAsyncTypebox = async (app) => {
       const before = await readUser(admin, name);
       checkUnchanged(request, name, before);
       if (before !== undefined && headers["if-none-match"] === "*")
-        rejectRequest({
-          status: 412,
-          slug: "user-exists",
-          title: "User exists",
-          detail: `user ${name} already exists`,
-        });
+        rejectRequest("user-exists", `user ${name} already exists`);
       const status = store?.stateOf(name)?.status ?? "enabled";
       const isRecreated = status === "deleted" && disabled === undefined && (password !== undefined || Boolean(role));
       const enables = isRecreated || (disabled === false && status !== "enabled");
@@ -247,23 +242,18 @@ function checkName(name: string, hasPassword: boolean): void {
 
 function rejectUnsupported(action: string): never {
   const detail = `cannot ${action} on an attached or unsecured cluster; use DENY ACLs, or vitrine up --secure`;
-  return rejectRequest({ status: 501, slug: "user-states-unsupported", title: "Not supported", detail });
+  return rejectRequest("user-states-unsupported", detail);
 }
 
 function rejectSuperUser(name: string): never {
   const detail = `${name} is in super.users, so only a super user can change or delete it, and not with a limited token`;
-  return rejectRequest({ status: 403, slug: "super-user-required", title: "Super user required", detail });
+  return rejectRequest("super-user-required", detail);
 }
 
 function rejectInvalid(detail: string): never {
-  return rejectRequest({ status: 422, slug: "invalid-user", title: "Invalid user", detail });
+  return rejectRequest("invalid-user", detail);
 }
 
 function rejectUnknown(name: string): never {
-  return rejectRequest({
-    status: 404,
-    slug: "unknown-user",
-    title: "Unknown user",
-    detail: `user ${name} does not exist`,
-  });
+  return rejectRequest("unknown-user", `user ${name} does not exist`);
 }
