@@ -37,8 +37,8 @@ const ISOLATED_FILES = [
   "packages/http-api/test/long-lists.test.ts",
   "packages/http-api/src/access/access-watch.test.ts",
   "packages/http-api/test/revocation.test.ts",
-  "packages/http-api/src/shared-tail/delivery-queue.test.ts",
-  "packages/http-api/src/subscriptions/session-access.test.ts",
+  "packages/http-api/src/reading/shared-tail/delivery-queue.test.ts",
+  "packages/http-api/src/reading/subscriptions/session-access.test.ts",
 ];
 
 /** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */

@@ -95,7 +95,7 @@ const MACHINES = [
   "packages/broker/src",
   "packages/monitoring/src/cluster-problems/rules",
   "packages/connect/src/cluster",
-  "packages/http-api/src/reader",
+  "packages/http-api/src/reading/reader",
   "packages/http-api/src/groups/state",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
@@ -245,6 +245,12 @@ describe("tidy", () => {
         !path.startsWith("e2e/"),
     );
     expect(wrong).toEqual([]);
+  });
+
+  test("reading, writing and accounts import neither Fastify nor a route", () => {
+    const sources = ["reading", "writing", "accounts"].flatMap((dir) => sourcesOf(`packages/http-api/src/${dir}`));
+    expect(sources.length).toBeGreaterThan(100);
+    expect(sources.filter((path) => /from "(?:@?fastify|[./]+routes\/)/.test(text(path)))).toEqual([]);
   });
 
   test("only the wiring files of http-api name the unscoped cluster and live source", () => {

@@ -14,7 +14,7 @@ const PATTERNS: readonly (readonly [string, string, RegExp])[] = [
   ["tag", "protocol/src/*.ts", /(\w+) = FIRST_PRIVATE_TAG \+ (\d+)/g],
   ["record", "protocol/src/gen/codecs.ts", /name: "(\w+)".*? max: (\d+)/g],
   ["record", "protocol/src/records/*.ts", /\b(10_?0\d\d)\b/g],
-  ["token", "http-api/src/security/*.ts", /(?:TOKEN_PREFIX|PURPOSE) = "(.+)"/g],
+  ["token", "http-api/src/accounts/*.ts", /(?:TOKEN_PREFIX|PURPOSE) = "(.+)"/g],
   ["cursor", "api/src/records/cursor.ts", /function (format\w+)/g],
   ["plan", "sql/src/planner/plan.ts", /PLAN_VERSION = (\d+)/g],
   ["plan", "sql/src/planner/plan.ts", /([3-9]) \|(?=.* typeof PLAN_VERSION)/g],

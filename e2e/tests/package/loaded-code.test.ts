@@ -17,7 +17,7 @@ const chunks = new Map([...readChunks(build)].filter(([name]) => name.endsWith("
 const ON_DEMAND = [
   "operations/src/lab/scenarios/",
   "routes/search.ts",
-  "security/admin/user-routes.ts",
+  "routes/security/users.ts",
   "@fastify/swagger/",
   "@fastify/static/",
   "/string-width/",

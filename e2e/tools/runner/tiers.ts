@@ -82,7 +82,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/coordinators/test/share-partition/model.test.ts",
   "packages/formats/src/json-schema/readable.test.ts",
   "packages/formats/src/protobuf/readable.test.ts",
-  "packages/http-api/src/subscriptions/session-access.test.ts",
+  "packages/http-api/src/reading/subscriptions/session-access.test.ts",
   "packages/http-api/test/admin.test.ts",
   "packages/http-api/test/attached-acls.test.ts",
   "packages/http-api/test/authentication.test.ts",

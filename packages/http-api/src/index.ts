@@ -7,5 +7,5 @@ export { servedCluster } from "./clusters/served-cluster.ts";
 export { liveEndpoints } from "./live/live-endpoints.ts";
 export { nodeSocket } from "./live/node-socket.ts";
 export type { LiveEndpointsOptions } from "./live/sessions.ts";
-export type * from "./security/api-security.ts";
+export type * from "./accounts/api-security.ts";
 export type { ClientHold } from "./access/client-hold.ts";

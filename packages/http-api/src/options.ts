@@ -1,5 +1,5 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
-import type { ServiceAddresses } from "./services/service-routes.ts";
+import type { ServiceAddresses } from "./routes/services.ts";
 import type { Compaction, ReplicaDamage, ServiceReport, TopicSerdes } from "@vitrine/api";
 import type { ContainedErrors, FaultPoint, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
@@ -22,11 +22,11 @@ import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import { processCapacity } from "./http/capacity.ts";
-import type { ApiSecurity } from "./security/api-security.ts";
-import type { TailGate } from "./read/tail-gate.ts";
+import type { ApiSecurity } from "./accounts/api-security.ts";
+import type { TailGate } from "./http/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { SchemasOfTopic } from "./schemas/topic-schemas.ts";
-import type { CallerTails } from "./shared-tail/tail-member.ts";
+import type { CallerTails } from "./reading/shared-tail/tail-member.ts";
 import type { ClientHold } from "./access/client-hold.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 

@@ -35,7 +35,7 @@ import { exposeClientUrl } from "./http/client-url.ts";
 import { addPrefix } from "./http/path-prefix.ts";
 import { acceptFaultsParameter } from "./http/faults-parameter.ts";
 import { rejectWrite } from "./access/read-only.ts";
-import { preventSharedCaching } from "./read/caching.ts";
+import { preventSharedCaching } from "./http/caching.ts";
 import { withPublicDeadLetterError } from "./queues/dead-letter-error.ts";
 import { startRoutes } from "./routes/start-routes.ts";
 import { chargeResponses } from "./http/response-memory.ts";
@@ -46,8 +46,8 @@ import { isCatchingUp } from "./access/catching-up.ts";
 import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
-import { SharedTails } from "./shared-tail/shared-tails.ts";
-import { TailGate } from "./read/tail-gate.ts";
+import { SharedTails } from "./reading/shared-tail/shared-tails.ts";
+import { TailGate } from "./http/tail-gate.ts";
 
 const STOPPING = kafkaProblem("BROKER_NOT_AVAILABLE", "this server is stopping", {
   retriable: true,

@@ -1,4 +1,4 @@
-/** The rules of src/security/SPEC.md, on a server with accounts in memory. */
+/** The rules of src/accounts/SPEC.md, on a server with accounts in memory. */
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
@@ -6,10 +6,10 @@ import { aclOfRow, type SessionReply } from "@vitrine/api";
 import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
 import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
-import { Cookie } from "../src/security/cookies.ts";
-import { administratorsOnly } from "../src/security/create-security.ts";
-import { localPath } from "../src/security/oidc-routes.ts";
-import { ENTRIES_PER_USER_MAX, SESSION_IDLE_MS, SESSION_MS } from "../src/security/sessions.ts";
+import { Cookie } from "../src/accounts/cookies.ts";
+import { administratorsOnly } from "../src/access/create-security.ts";
+import { localPath } from "../src/routes/security/oidc.ts";
+import { ENTRIES_PER_USER_MAX, SESSION_IDLE_MS, SESSION_MS } from "../src/accounts/sessions.ts";
 import { serve, TOKEN } from "./harness.ts";
 import { memoryAccounts, memorySecurity, SECRET } from "./memory-accounts.ts";
 

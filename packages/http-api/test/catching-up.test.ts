@@ -3,7 +3,7 @@
  * working.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { DEFERRED_FRAMES_MAX } from "../src/subscriptions/deferred-frames.ts";
+import { DEFERRED_FRAMES_MAX } from "../src/reading/subscriptions/deferred-frames.ts";
 import { TestSocket, liveServer, type LiveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 

@@ -8,7 +8,7 @@ import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";
-import { PAGE_TOKEN_PREFIX } from "../src/security/tokens.ts";
+import { PAGE_TOKEN_PREFIX } from "../src/accounts/tokens.ts";
 import { TestSocket } from "./live-server.ts";
 import { memoryAccounts, memorySecurity, SECRET } from "./memory-accounts.ts";
 

@@ -2,7 +2,7 @@
 import { Producer } from "@vitrine/kafka-client";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { mergePatch } from "../src/keys/merge-patch.ts";
+import { mergePatch } from "../src/writing/keys/merge-patch.ts";
 import { hashed, interceptNext } from "./conditional-site.ts";
 import { startSite } from "./page-site.ts";
 import { range } from "./write-fixtures.ts";

@@ -1,8 +1,8 @@
 /** Accounts in memory, and a server that authenticates against them. */
 import type { Acl, ApiToken } from "@vitrine/core";
 import { Authorizer, LoginLimiter, permissionsOf } from "@vitrine/security";
-import type { Accounts } from "../src/security/accounts.ts";
-import { type ApiSecurityOptions, createApiSecurity } from "../src/security/create-security.ts";
+import type { Accounts } from "../src/accounts/accounts.ts";
+import { type ApiSecurityOptions, createApiSecurity } from "../src/access/create-security.ts";
 
 export const SECRET = "the cluster secret";
 

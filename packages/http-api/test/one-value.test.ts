@@ -16,7 +16,7 @@ import { LiveCluster, ViewHub } from "@vitrine/monitoring/live-state";
 import { ViewEngine } from "@vitrine/monitoring/testing";
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { ViewFrames } from "../src/subscriptions/view-frames.ts";
+import { ViewFrames } from "../src/reading/subscriptions/view-frames.ts";
 import { liveServer } from "./live-server.ts";
 
 const TOPICS = ["a", "b"] as const;

@@ -3,7 +3,7 @@ import { newClusterView, foldFrame, partitionColumns, topicColumns, type SnapFra
 import type { ClusterHistory, ClusterStep, Engine, PastCluster } from "@vitrine/kafka-client/engine";
 import { Offset } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { stepEvents } from "../src/past/step-events.ts";
+import { stepEvents } from "../src/reading/past/step-events.ts";
 import { liveServer, type LiveServer } from "./live-server.ts";
 import { ViewEngine } from "@vitrine/monitoring/testing";
 

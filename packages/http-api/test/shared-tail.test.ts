@@ -2,10 +2,10 @@
 import { createHook } from "node:async_hooks";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { JsonBytes } from "../src/read/json-bytes.ts";
-import { isBusy, runSoon } from "../src/shared-tail/delivery-queue.ts";
-import { TailState } from "../src/shared-tail/state/tail-state.ts";
-import { TailReader } from "../src/shared-tail/tail-reader.ts";
+import { JsonBytes } from "../src/reading/records/json-bytes.ts";
+import { isBusy, runSoon } from "../src/reading/shared-tail/delivery-queue.ts";
+import { TailState } from "../src/reading/shared-tail/state/tail-state.ts";
+import { TailReader } from "../src/reading/shared-tail/tail-reader.ts";
 import { serve } from "./harness.ts";
 import { TestSocket, liveServer, until } from "./live-server.ts";
 import { Subscriber, TailGateway } from "./tail-gateway.ts";

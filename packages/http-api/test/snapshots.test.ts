@@ -5,8 +5,8 @@ import { Admin, Producer } from "@vitrine/kafka-client";
 import type { ConsumerRecord, Gap, RecordsClient, SubscribeOptions } from "@vitrine/live-client/browser";
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { LatestStates } from "../src/latest/latest-states.ts";
-import type { KeySet } from "../src/shared-tail/state/key-index.ts";
+import { LatestStates } from "../src/reading/latest/latest-states.ts";
+import type { KeySet } from "../src/reading/shared-tail/state/key-index.ts";
 import { startSite } from "./page-site.ts";
 
 const site = await startSite();

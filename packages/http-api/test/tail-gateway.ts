@@ -8,9 +8,9 @@ import { UNRESTRICTED } from "@vitrine/security";
 import { expect, onTestFinished } from "vitest";
 import type { RequestContext } from "../src/options.ts";
 import { withoutSchemas } from "../src/schemas/topic-schemas.ts";
-import { SharedTails } from "../src/shared-tail/shared-tails.ts";
-import type { TailContext } from "../src/shared-tail/tail-member.ts";
-import { RecordSubscription } from "../src/subscriptions/record-subscription.ts";
+import { SharedTails } from "../src/reading/shared-tail/shared-tails.ts";
+import type { TailContext } from "../src/reading/shared-tail/tail-member.ts";
+import { RecordSubscription } from "../src/reading/subscriptions/record-subscription.ts";
 import { TOPIC, TransactionalEngine } from "./transactional-engine.ts";
 
 type TailFrame = { readonly next: string } & (

@@ -4,9 +4,9 @@ import { KeyStates } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
 import { ApiKey, type ListOffsetsRequest, type ListOffsetsResponse } from "@vitrine/protocol/types";
 import { afterEach, expect, test, vi } from "vitest";
-import { CleanupPolicy } from "../src/placement/cleanup-policy.ts";
-import { StreamPlacement } from "../src/placement/stream-placement.ts";
-import { planPlacement, type PlacementPlan } from "../src/placement/placement-plan.ts";
+import { CleanupPolicy } from "../src/writing/placement/cleanup-policy.ts";
+import { StreamPlacement } from "../src/writing/placement/stream-placement.ts";
+import { planPlacement, type PlacementPlan } from "../src/writing/placement/placement-plan.ts";
 import { serve } from "./harness.ts";
 import { ATTACHED } from "../../kafka-client/test/fake-engine.ts";
 

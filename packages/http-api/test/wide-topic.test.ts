@@ -1,7 +1,7 @@
 /** A topic with 800 partitions, whose cursor exceeds header and URL size limits. */
 import { beforeAll, expect, test } from "vitest";
 import { LiveSocket } from "@vitrine/live-client";
-import { POSITION_HEADERS_MAX } from "../src/read/position-headers.ts";
+import { POSITION_HEADERS_MAX } from "../src/reading/records/position-headers.ts";
 import { liveServer, type LiveServer, produce } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 

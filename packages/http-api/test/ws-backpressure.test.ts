@@ -1,7 +1,7 @@
 /** The server's cost for a stalled WebSocket client. A second client that does read marks the progress. */
 import { ApiKey, buildBatch, type FetchRequest } from "@vitrine/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { RECORDS_BUFFER, VIEWS_BUFFER } from "../src/subscriptions/session-subscriptions.ts";
+import { RECORDS_BUFFER, VIEWS_BUFFER } from "../src/reading/subscriptions/session-subscriptions.ts";
 import { type Frame, TestSocket, liveServer, type LiveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 

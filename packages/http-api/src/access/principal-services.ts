@@ -4,13 +4,13 @@ import { type Caller, type Cluster, type Engine, settingsEngine } from "@vitrine
 import { KeyStates, Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { GroupTimes, KnownRuns, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
-import { ConditionalWriter } from "../conditions/conditional-writer.ts";
+import { ConditionalWriter } from "../writing/conditions/conditional-writer.ts";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
-import { TopicAutoCreator } from "../produce/auto-create.ts";
-import { CleanupPolicy } from "../placement/cleanup-policy.ts";
+import { TopicAutoCreator } from "../writing/produce/auto-create.ts";
+import { CleanupPolicy } from "../writing/placement/cleanup-policy.ts";
 import { type SchemasOfTopic, schemasOfTopic } from "../schemas/topic-schemas.ts";
-import { ProducerPool } from "../transactions/producer-pool.ts";
+import { ProducerPool } from "../writing/transactions/producer-pool.ts";
 
 export interface Services {
   /** Has no actor, because the services outlive the request that first needs them. */

@@ -1,5 +1,5 @@
 import { CLIENT_FRAMES, SERVER_FRAMES, WS_SUBPROTOCOL } from "@vitrine/api";
-import { FRAME_PERMISSIONS } from "../subscriptions/frame-permissions.ts";
+import { FRAME_PERMISSIONS } from "../reading/subscriptions/frame-permissions.ts";
 
 /** Generates the AsyncAPI 3 document of `/v1/ws` from the frame schemas. */
 export function asyncApiDocument(version: string, pathPrefix = ""): Record<string, unknown> {

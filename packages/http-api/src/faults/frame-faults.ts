@@ -1,7 +1,7 @@
 /** Applies fault rules to the frames of one WebSocket or `/frames` request (FI14). */
 import { type ClientFrame, CLOSE, PRODUCE_LIMITS, type SubId } from "@vitrine/api";
 import type { FaultPoint, FaultRule, FaultSubject, InjectedFault } from "@vitrine/core";
-import { DEFERRED_FRAMES_MAX } from "../subscriptions/deferred-frames.ts";
+import { DEFERRED_FRAMES_MAX } from "../reading/subscriptions/deferred-frames.ts";
 import { claimFault, injectedProblem, responseDelay, takesEffect } from "./injected-fault.ts";
 
 export interface FaultyConnection {

@@ -5,7 +5,7 @@ import type { FaultPoint, FaultSubject, InjectedFault } from "@vitrine/core";
 import { countRejection, releaseCharge } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { problemText } from "../errors/error-reply.ts";
-import type { TailGate } from "../read/tail-gate.ts";
+import type { TailGate } from "../http/tail-gate.ts";
 import {
   claimFault,
   injectedProblem,

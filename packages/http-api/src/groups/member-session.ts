@@ -26,7 +26,7 @@ import {
 import { asOffsets } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
-import type { ReadOptions } from "../read/read-options.ts";
+import type { ReadOptions } from "../reading/records/read-options.ts";
 import { HostedMember } from "./hosted-member.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 

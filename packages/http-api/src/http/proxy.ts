@@ -4,7 +4,7 @@ import { request as httpsRequest } from "node:https";
 import { FAULTS_HEADER, ProblemError } from "@vitrine/api";
 import { actorHeaders, actorOf, discardRest, type Identity, pageTokenHeaders } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { CREDENTIALS_ENDED } from "../security/rejections.ts";
+import { CREDENTIALS_ENDED } from "../accounts/rejections.ts";
 
 const REQUEST_HEADERS = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
 const RESPONSE_HEADERS = [

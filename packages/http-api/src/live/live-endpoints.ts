@@ -62,8 +62,8 @@ export function liveEndpoints(
       });
     return {
       decorate,
-      socketRoutes: async () => (await import("./session-routes.ts")).socketRoutes(sessions),
-      routes: async () => (await import("./live-routes.ts")).liveRoutes({ source, monitor, sessions }),
+      socketRoutes: async () => (await import("../routes/live/socket.ts")).socketRoutes(sessions),
+      routes: async () => (await import("../routes/live/live-routes.ts")).liveRoutes({ source, monitor, sessions }),
     };
   };
 }

@@ -2,8 +2,8 @@
 import { CLOSE, ProblemError } from "@vitrine/api";
 import { bodyMemory, jsonExpansion } from "@vitrine/http-server";
 import type { WebSocket } from "ws";
-import { parseMessage } from "../subscriptions/client-frames.ts";
-import type { Session } from "../subscriptions/session.ts";
+import { parseMessage } from "../reading/subscriptions/client-frames.ts";
+import type { Session } from "../reading/subscriptions/session.ts";
 
 /** One message is parsed at a time, and one of this size takes about 1 MiB at most. */
 const UNCHARGED_BYTES_MAX = 16 * 1024;

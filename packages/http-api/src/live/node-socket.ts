@@ -1,5 +1,5 @@
 import { WebSocket as NodeWebSocket } from "ws";
-import type { NodeCalls } from "../security/api-security.ts";
+import type { NodeCalls } from "../accounts/api-security.ts";
 
 /**
  * Opens a WebSocket to another process of the cluster, as the node if it is secured. The global class takes no TLS

@@ -9,11 +9,11 @@ import type { FastifyInstance } from "fastify";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { onDisconnectRule } from "../faults/injected-fault.ts";
 import type { HttpContext } from "../options.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import type { Session, SessionHost, SessionTiming } from "../subscriptions/session.ts";
+import type { TailGate } from "../http/tail-gate.ts";
+import type { Session, SessionHost, SessionTiming } from "../reading/subscriptions/session.ts";
 import { processCapacity } from "../http/capacity.ts";
 import { countersIn, gaugesIn } from "../metrics/metrics.ts";
-import type { SessionState } from "./session-routes.ts";
+import type { SessionState } from "../routes/live/socket.ts";
 
 export interface LiveEndpointsOptions {
   /** Alternative gateways that clients are offered at shutdown, as `ws://host:port/v1/ws`. */

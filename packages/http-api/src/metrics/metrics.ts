@@ -9,7 +9,7 @@ import { bodyMemory } from "@vitrine/http-server";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { isDispatched } from "../clusters/dispatch.ts";
 import type { HttpContext } from "../options.ts";
-import type { SharedTails } from "../shared-tail/shared-tails.ts";
+import type { SharedTails } from "../reading/shared-tail/shared-tails.ts";
 import { RequestCounts } from "./request-counts.ts";
 
 export interface HttpGauges {

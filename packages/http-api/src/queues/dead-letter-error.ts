@@ -3,7 +3,7 @@ import type { QueueDetail, QueueSummary } from "@vitrine/api";
 import { CLUSTER_RESOURCE, isBlocked, type Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Permissions } from "@vitrine/security";
-import type { ApiSecurity } from "../security/api-security.ts";
+import type { ApiSecurity } from "../accounts/api-security.ts";
 
 /** The parts of a request that decide what the error may name. */
 interface Viewer {

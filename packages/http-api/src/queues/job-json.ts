@@ -1,8 +1,8 @@
 /** Writes jobs as JSON. Their records are written as the read routes write them, so values are never parsed. */
 import type { DeadLetter, ReceivedJob } from "@vitrine/queues";
 import type { RequestContext } from "../options.ts";
-import type { ValueFormat } from "../read/format.ts";
-import { readRecord } from "../read/record-json.ts";
+import type { ValueFormat } from "../reading/records/format.ts";
+import { readRecord } from "../reading/records/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 
 /** One JSON text for each job, in the form of the API's `Job`. */

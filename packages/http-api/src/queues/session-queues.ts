@@ -14,10 +14,10 @@ import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { frameDenial } from "../subscriptions/frame-permissions.ts";
-import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
-import { invalidFrame } from "../subscriptions/subscription-problems.ts";
+import type { TailGate } from "../http/tail-gate.ts";
+import { frameDenial } from "../reading/subscriptions/frame-permissions.ts";
+import type { SubscriptionHost, SessionConnection } from "../reading/subscriptions/session-subscriptions.ts";
+import { invalidFrame } from "../reading/subscriptions/subscription-problems.ts";
 import { misplacedOption } from "./action-options.ts";
 import { jobsJson } from "./job-json.ts";
 

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
-import type { NodeCalls } from "../security/api-security.ts";
+import type { NodeCalls } from "../accounts/api-security.ts";
 import { requestReport } from "./request-report.ts";
 
 const TOPIC = { name: "orders", topicId: "a/b" } as TopicInfo;

@@ -7,7 +7,7 @@ import { get as httpsGet } from "node:https";
 import { json } from "node:stream/consumers";
 import type { BrokerInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerReport } from "@vitrine/operations";
-import type { NodeCalls } from "../security/api-security.ts";
+import type { NodeCalls } from "../accounts/api-security.ts";
 import type { ReplicaLogsQuery } from "./report-query.ts";
 
 const TIMEOUT_MS = 5_000;

@@ -12,9 +12,9 @@ import { describeAnyGroup } from "../groups/share-groups.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import { Latch } from "../latch.ts";
-import { pollOptions } from "../read/read-options.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { TopicContents } from "../read/topic-contents.ts";
+import { pollOptions } from "../reading/records/read-options.ts";
+import type { TailGate } from "../http/tail-gate.ts";
+import { TopicContents } from "../reading/records/topic-contents.ts";
 import { GroupParams } from "./groups.ts";
 import { replies, TopicParams } from "./schemas.ts";
 

@@ -8,7 +8,7 @@ import Type from "typebox";
 import { readReleases } from "@vitrine/kafka-client";
 import { VISIBLE_TOPICS, onCluster } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
-import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
+import { AtQuery, clusterAt, contextAt, contextOf } from "../reading/past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";

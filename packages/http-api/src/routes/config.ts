@@ -21,7 +21,7 @@ import { alterTopicConfig, configEntries, wouldDelete } from "@vitrine/operation
 import { onCluster, onTopic } from "../access/permissions.ts";
 import { readFlow } from "./read-flow.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
-import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { AtQuery, contextAt, topicAt } from "../reading/past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { NodeParams } from "./brokers.ts";

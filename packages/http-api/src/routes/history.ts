@@ -4,7 +4,7 @@ import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { HistoryPoint } from "@vitrine/kafka-client/engine";
 import { isEventVisible } from "@vitrine/monitoring/live-state";
 import Type from "typebox";
-import { stepEvents } from "../past/step-events.ts";
+import { stepEvents } from "../reading/past/step-events.ts";
 import { querySchema } from "../http/query.ts";
 import { replies } from "./schemas.ts";
 

@@ -15,11 +15,11 @@ import { isNotModified } from "../http/etag.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
-import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
-import type { ValueFormat } from "../read/format.ts";
-import { readRecord } from "../read/record-json.ts";
-import { findTopicToRead, readOptions, ReadQuery } from "../read/read-options.ts";
-import { readRecords } from "../read/read-records.ts";
+import { decodingTag, recordCacheHeaders } from "../http/caching.ts";
+import type { ValueFormat } from "../reading/records/format.ts";
+import { readRecord } from "../reading/records/record-json.ts";
+import { findTopicToRead, readOptions, ReadQuery } from "../reading/records/read-options.ts";
+import { readRecords } from "../reading/records/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { ByMediaType, BYTES, PartitionParams, replies } from "./schemas.ts";
 

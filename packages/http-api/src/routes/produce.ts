@@ -6,7 +6,7 @@
  *
  * A body is either buffered or streamed, and its content type decides which. A buffered body, like the one above, is
  * read and validated as a whole, so a mistake in it writes nothing. A streamed body (NDJSON, lines or CSV) may never
- * end, so its records are written as they arrive, and each gets its own receipt (`produce/stream.ts`).
+ * end, so its records are written as they arrive, and each gets its own receipt (`http/streamed-write.ts`).
  *
  * A buffered write takes these steps, of which the second is skipped for a plain write to an existing topic:
  *
@@ -34,22 +34,27 @@ import type { MediaType } from "../body/media-type.ts";
 import { bufferedBody, readBody } from "../body/read-body.ts";
 import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
-import { type Condition, placeConditional, readCondition, rejectCondition } from "../conditions/write-condition.ts";
+import {
+  type Condition,
+  placeConditional,
+  readCondition,
+  rejectCondition,
+} from "../writing/conditions/write-condition.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
 import type { HttpLimits } from "../options.ts";
 import { awaitPartitions, type CallerIdentity, hasPartitions, WITHDRAWN, recordTimeMs } from "@vitrine/kafka-client";
 import { conditionMismatch, fail, findTopic, KafkaError } from "@vitrine/kafka-client";
-import type { StreamSource } from "../produce/stream-run.ts";
+import type { StreamSource } from "../writing/produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { produceStream } from "../produce/stream.ts";
-import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts";
-import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
-import type { WriteOptions } from "../produce/write-options.ts";
-import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
+import { produceStream } from "../http/streamed-write.ts";
+import { produceBatches, type BufferedWrite } from "../http/buffered-write.ts";
+import { ValuesQuery, WriteQuery, writeOptions } from "../writing/produce/write-options.ts";
+import type { WriteOptions } from "../writing/produce/write-options.ts";
+import { writeIdentity, WriteIdentityHeaders } from "../writing/produce/identity-headers.ts";
 import type { SchemaParts } from "../schemas/schema-values.ts";
 import { encodeAll, encodeEach, usesSchema, withOwnSchemas, withSchemaOf } from "../schemas/write-with-schema.ts";
-import { needsPlan, planPlacement } from "../placement/placement-plan.ts";
+import { needsPlan, planPlacement } from "../writing/placement/placement-plan.ts";
 import { bodies, BYTES, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 

@@ -13,14 +13,14 @@ import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
-import type { ValueFormat } from "../read/format.ts";
-import { readRecord, wireRecord, withVersion } from "../read/record-json.ts";
+import type { ValueFormat } from "../reading/records/format.ts";
+import { readRecord, wireRecord, withVersion } from "../reading/records/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
-import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
-import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
-import { pacedStep } from "../search/paced-step.ts";
-import { endCursorOf, planOf, rejectTypedKey } from "../search/search-plan.ts";
-import { hasSerde } from "../serdes/decode-part.ts";
+import { POSITION_HEADERS_MAX } from "../reading/records/position-headers.ts";
+import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../reading/records/read-options.ts";
+import { pacedStep } from "../reading/search/paced-step.ts";
+import { endCursorOf, planOf, rejectTypedKey } from "../reading/search/search-plan.ts";
+import { hasSerde } from "../reading/serdes/decode-part.ts";
 
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;

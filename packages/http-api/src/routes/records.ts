@@ -12,29 +12,29 @@ import { earlierPositions, refreshTopic } from "@vitrine/kafka-client";
 import { COMPRESSIBLE } from "../http/compression.ts";
 import { isNotModified } from "../http/etag.ts";
 import { negotiate } from "../http/negotiation.ts";
-import { withStoredKey } from "../keys/stored-key.ts";
+import { withStoredKey } from "../writing/keys/stored-key.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
-import { cacheHeaders } from "../read/caching.ts";
-import { valueLines, valueText, valuesRaw } from "../read/format.ts";
-import { readRecord, sharedLines, wireLines, withVersion } from "../read/record-json.ts";
-import { valueNdjson } from "../read/value-ndjson.ts";
+import { cacheHeaders } from "../http/caching.ts";
+import { valueLines, valueText, valuesRaw } from "../reading/records/format.ts";
+import { readRecord, sharedLines, wireLines, withVersion } from "../reading/records/record-json.ts";
+import { valueNdjson } from "../reading/records/value-ndjson.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
-import { positionHeaders } from "../read/position-headers.ts";
+import { positionHeaders } from "../reading/records/position-headers.ts";
 import {
   findTopicToRead,
   preferredWait,
   ValuesReadQuery,
   readOptions,
   rejectBoundedParameters,
-} from "../read/read-options.ts";
-import type { ReadOptions } from "../read/read-options.ts";
-import { readForCaller } from "../read/read-records.ts";
-import type { ReadResult } from "../read/read-records.ts";
+} from "../reading/records/read-options.ts";
+import type { ReadOptions } from "../reading/records/read-options.ts";
+import { readForCaller } from "../reading/records/read-records.ts";
+import type { ReadResult } from "../reading/records/read-records.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
-import { followTail } from "../read/tail-reply.ts";
-import type { TailGate } from "../read/tail-gate.ts";
-import { isShared } from "../shared-tail/state/shared-record.ts";
+import { followTail } from "../http/tail-reply.ts";
+import type { TailGate } from "../http/tail-gate.ts";
+import { isShared } from "../reading/shared-tail/state/shared-record.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
 import { ByMediaType, PartitionParams, TopicParams, replies } from "./schemas.ts";
 import type { RouteScope } from "./scopes.ts";

@@ -18,7 +18,7 @@ import type { FastifyRequest } from "fastify";
 import Type from "typebox";
 import { mayDescribeCluster, onCluster, onTopic } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
-import { findTopicToRead, listedPartitions } from "../read/read-options.ts";
+import { findTopicToRead, listedPartitions } from "../reading/records/read-options.ts";
 import { ReplicaLogsQuery, reportQueryOf } from "../replica-logs/report-query.ts";
 import { requestReport } from "../replica-logs/request-report.ts";
 import { replies, TopicParams } from "./schemas.ts";

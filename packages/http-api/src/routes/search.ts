@@ -19,19 +19,19 @@ import { onTopic } from "../access/permissions.ts";
 import { problemText } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { checkQuota } from "../access/quota.ts";
-import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
-import { envelopeLine } from "../read/envelope-line.ts";
-import type { ValueFormat } from "../read/format.ts";
+import { CSV_HEAD, csvRow } from "../reading/records/csv-row.ts";
+import { envelopeLine } from "../reading/records/envelope-line.ts";
+import type { ValueFormat } from "../reading/records/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
-import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../read/read-options.ts";
+import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../reading/records/read-options.ts";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../http/query.ts";
-import { endCursorOf, planOf, rejectTypedKey } from "../search/search-plan.ts";
-import { hasSerde } from "../serdes/decode-part.ts";
+import { endCursorOf, planOf, rejectTypedKey } from "../reading/search/search-plan.ts";
+import { hasSerde } from "../reading/serdes/decode-part.ts";
 import { StreamReply } from "../http/stream-reply.ts";
-import { wireRecord } from "../subscriptions/wire-record.ts";
-import type { TailGate } from "../read/tail-gate.ts";
+import { wireRecord } from "../reading/subscriptions/wire-record.ts";
+import type { TailGate } from "../http/tail-gate.ts";
 import { ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 /** The interval between progress lines while no records match. */

@@ -9,8 +9,8 @@ import { jsonValue, parseRecordLine } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { fileProblem, rejectingFileErrors } from "../body/text-encoding.ts";
-import type { StreamSource } from "../produce/stream-run.ts";
-import type { ValuesQuery, WriteOptions } from "../produce/write-options.ts";
+import type { StreamSource } from "../writing/produce/stream-run.ts";
+import type { ValuesQuery, WriteOptions } from "../writing/produce/write-options.ts";
 import { rejectParameter } from "../http/query.ts";
 
 const NDJSON = new Set(["application/x-ndjson", "application/jsonl", "application/ndjson", "application/x-jsonlines"]);

@@ -22,10 +22,10 @@ import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client
 import { discardedWritesOf, leaderEpochs, logBounds, putTopic } from "@vitrine/operations";
 import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
-import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { AtQuery, contextAt, topicAt } from "../reading/past/cluster-at.ts";
 import { IfMatchHeaders } from "../http/if-match.ts";
 import { querySchema } from "../http/query.ts";
-import { listedPartitions } from "../read/read-options.ts";
+import { listedPartitions } from "../reading/records/read-options.ts";
 import { checkHoldsNoSchemas } from "../schemas/protect-schemas.ts";
 import { checkMaxRecords, checkSameTopic, MaxRecordsQuery, wouldDeleteAll } from "./deletion-conditions.ts";
 import { NARROWER_DELETES } from "./narrower-deletes.ts";

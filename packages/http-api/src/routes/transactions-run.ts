@@ -12,12 +12,16 @@ import { injectFault } from "../faults/route-faults.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
 import { hostingBroker, forwardToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
-import { WriteQuery, writeOptions } from "../produce/write-options.ts";
+import { WriteQuery, writeOptions } from "../writing/produce/write-options.ts";
 import { querySchema } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
-import type { ProducerPool } from "../transactions/producer-pool.ts";
-import { rejectIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
-import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
+import type { ProducerPool } from "../writing/transactions/producer-pool.ts";
+import { rejectIdempotencyKey, runTransaction } from "../writing/transactions/run-transaction.ts";
+import {
+  offsetsByGroup,
+  parseTransactionBody,
+  type TransactionBody,
+} from "../writing/transactions/transaction-body.ts";
 import { encodeByTopic } from "../schemas/write-with-schema.ts";
 import { readWholeBody } from "./produce.ts";
 import { bodies, replies } from "./schemas.ts";

@@ -7,9 +7,9 @@ import { CONSUMER_OFFSETS_TOPIC, schemaIdHeader } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
 import type { ValueDecoder } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
-import type { ValueFormat } from "../read/format.ts";
-import { type DecodedPart, decodedPart, hasSerde, splitPart } from "../serdes/decode-part.ts";
-import { groupRecordPart } from "../serdes/group-record-json.ts";
+import type { ValueFormat } from "../reading/records/format.ts";
+import { type DecodedPart, decodedPart, hasSerde, splitPart } from "../reading/serdes/decode-part.ts";
+import { groupRecordPart } from "../reading/serdes/group-record-json.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
 

@@ -8,8 +8,8 @@ import { SCHEMA_ID_HEADERS, schemaIdHeader } from "@vitrine/core";
 import { type NewRecord, recordTimeMs } from "@vitrine/kafka-client";
 import type { AddressedEnvelope, Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
-import type { StreamSource } from "../produce/stream-run.ts";
-import type { ValuesQuery } from "../produce/write-options.ts";
+import type { StreamSource } from "../writing/produce/stream-run.ts";
+import type { ValuesQuery } from "../writing/produce/write-options.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { Encoded, RecordPart, SchemaParts, SchemaValues, ValueWriter, WriterOptions } from "./schema-values.ts";
 

@@ -5,7 +5,7 @@ import { type ProblemSlug, rejectRequest } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { NoResponseError, requestAsCaller } from "../http/proxy.ts";
-import { callService, type ServiceAddresses } from "./service-routes.ts";
+import { callService, type ServiceAddresses } from "../routes/services.ts";
 
 interface SqlCall {
   readonly method: "GET" | "POST";

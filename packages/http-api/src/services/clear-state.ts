@@ -2,7 +2,7 @@
 import { clearCluster } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import type { ApiOptions } from "../options.ts";
-import { COMMAND_TOPIC } from "../serdes/sql-catalogs.ts";
+import { COMMAND_TOPIC } from "../reading/serdes/sql-catalogs.ts";
 import { callSql } from "./call-sql.ts";
 
 type Services = Pick<ApiOptions, "services" | "serviceReports">;

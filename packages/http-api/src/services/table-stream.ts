@@ -5,7 +5,7 @@ import { type Problem, throwProblem } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import { NoResponseError, type OnwardCaller, requestAs } from "../http/proxy.ts";
-import { callService, type ServiceAddresses, type ServiceTarget } from "./service-routes.ts";
+import { callService, type ServiceAddresses, type ServiceTarget } from "../routes/services.ts";
 
 /** Three of the service's heartbeats. A connection can be lost without being closed. */
 const SILENCE_MAX_MS = 45_000;

@@ -1,5 +1,5 @@
 /**
- * Disables, enables and deletes users, each in one batch (US1 to US4 in http-api/src/security/admin/SPEC.md). The node
+ * Disables, enables and deletes users, each in one batch (US1 to US4 in http-api/src/accounts/admin/SPEC.md). The node
  * that sends the command has already authorized the caller.
  */
 import { type Acl, isBlocked, userNames } from "@vitrine/core";

@@ -8,12 +8,12 @@ import { newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import { authorizerOfRules, LoginLimiter } from "@vitrine/security";
 import { expect, test } from "vitest";
 import { AccessControl } from "../../../../../packages/broker/src/authorization/access-control.ts";
-import { loginOf } from "../../../../../packages/http-api/src/security/accounts.ts";
+import { loginOf } from "../../../../../packages/http-api/src/accounts/accounts.ts";
 import {
   type AuthenticatedRequest,
   Authenticator,
-} from "../../../../../packages/http-api/src/security/authenticator.ts";
-import { newApiToken } from "../../../../../packages/http-api/src/security/tokens.ts";
+} from "../../../../../packages/http-api/src/accounts/authenticator.ts";
+import { newApiToken } from "../../../../../packages/http-api/src/accounts/tokens.ts";
 import { imageFromSnapshot, snapshotRecords } from "../../../../../packages/metadata/src/image/snapshot.ts";
 import { CLUSTER_ID, TestCluster } from "../../../../../packages/metadata/test/test-cluster.ts";
 import { nodeAccounts } from "./node-accounts.ts";

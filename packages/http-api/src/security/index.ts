@@ -1,6 +1,0 @@
-/** HTTP authentication. A separate entry, so that a server without security does not load it. */
-export type { Accounts, UserStore } from "./accounts.ts";
-export { administratorsOnly, type ApiSecurityOptions, createApiSecurity } from "./create-security.ts";
-export type { OidcSettings } from "./oidc-sign-in.ts";
-export { andThen } from "./authenticator.ts";
-export * as rejections from "./rejections.ts";
