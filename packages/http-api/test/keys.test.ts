@@ -125,3 +125,14 @@ test.each(["PUT", "PATCH", "DELETE"])("%s with If-Match: * changes only a key th
   const expected = { PUT: { text: '{"b":2}' }, PATCH: { text: '{"a":1,"b":2}' }, DELETE: { status: 404 } }[method]!;
   expect(await send("GET", `${topic}/keys/a`)).toMatchObject(expected);
 });
+
+test("If-None-Match: * creates a key only once, and a missing key is not the empty key", async () => {
+  const create = (value: string) => send("PUT", "once/keys/a", value, { ...site.headers, "if-none-match": "*" });
+  expect([await create("1"), await create("2")]).toMatchObject([{ status: 200 }, { status: 412 }]);
+  expect(await send("GET", "once/keys/a")).toMatchObject({ text: "1" });
+  for (const method of ["GET", "PUT", "PATCH", "DELETE"])
+    expect(await send(method, "once/keys/", method.startsWith("P") ? "{}" : ""), method).toMatchObject({
+      status: 422,
+      text: expect.stringContaining("key is empty"),
+    });
+});

@@ -24,6 +24,7 @@ interface FieldSchema {
   readonly maximum?: number;
   readonly pattern?: string;
   readonly enum?: readonly string[];
+  readonly minLength?: number;
   readonly maxLength?: number;
   readonly errorMessage?: string;
   /** The Kafka error for a value outside the enum. */
@@ -130,6 +131,8 @@ function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed
     default:
       if (field.enum !== undefined && !field.enum.includes(text))
         return { message: `must be one of ${field.enum.join(", ")}`, kafka: field["x-kafka-error"] };
+      if (field.minLength !== undefined && text.length < field.minLength)
+        return { message: text === "" ? "is empty" : `is shorter than ${field.minLength} characters` };
       if (field.maxLength !== undefined && text.length > field.maxLength)
         return { message: `is longer than ${field.maxLength} characters` };
       if (pattern !== null && !pattern.test(text))

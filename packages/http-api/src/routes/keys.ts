@@ -31,6 +31,7 @@ const KeyParams = Type.Object({ ...TopicParams.properties, key: Type.String({ mi
 const KeyQuery = querySchema({ timeout: WriteQuery.properties.timeout });
 const KeyHeaders = Type.Object({
   "if-match": Type.Optional(Type.String({ description: "only if the key has this ETag; with *, if it has any value" })),
+  "if-none-match": Type.Optional(Type.String({ description: "*: only if it has no value" })),
 });
 const WRITE_PROBLEMS = [404, 409, 412, 422, 429, 501, 503, 504, 507];
 const BODY_PROBLEMS = [400, 413, 415, ...WRITE_PROBLEMS];
