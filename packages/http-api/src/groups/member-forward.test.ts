@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyRequest } from "fastify";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -53,4 +55,19 @@ test("a forwarded request is marked, and its failure says whether the broker may
   broker.httpPort = socket.localPort!;
   const unreachable = { status: 503, side_effects: "none", retriable: true, hint: expect.stringContaining("join") };
   expect((await poll()).json()).toMatchObject(unreachable);
+});
+
+test("a compressed commit is forwarded with its encoding", async () => {
+  const other = createServer((request, response) => {
+    void buffer(request).then((body) => response.end(`${request.headers["content-encoding"]} ${body.toHex()}`));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void other.close());
+  await once(other, "listening");
+  const { engine, app } = await serve();
+  const broker = { ...engine.broker(2)!, httpPort: (other.address() as AddressInfo).port };
+  vi.spyOn(engine, "brokers").mockReturnValue([broker]);
+  const payload = gzipSync("{}");
+  const url = "/groups/g/members/broker2-0123456789/commit";
+  const { body } = await app.inject({ method: "POST", url, payload, headers: { "content-encoding": "gzip" } });
+  expect(body).toBe(`gzip ${payload.toHex()}`);
 });

@@ -6,7 +6,14 @@ import { actorHeaders, actorOf, discardRest, type Identity, pageTokenHeaders } f
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CREDENTIALS_ENDED } from "../accounts/rejections.ts";
 
-const REQUEST_HEADERS = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
+const REQUEST_HEADERS = [
+  "accept",
+  "content-type",
+  "content-encoding",
+  "content-length",
+  "transfer-encoding",
+  "prefer",
+] as const;
 const RESPONSE_HEADERS = [
   "content-type",
   "location",
@@ -117,6 +124,7 @@ export function sendUpstream(request: FastifyRequest, target: ProxyTarget): Prom
   }
   if (body !== undefined) {
     delete headers["transfer-encoding"];
+    delete headers["content-encoding"];
     headers["content-length"] = String(body.length);
   }
   return new Promise((resolve, reject) => {
