@@ -62,3 +62,16 @@ test("a value is created once, at whichever moment a second caller arrives", asy
   for (let tick = 0; tick < 10; tick++) await Promise.resolve(void load());
   expect(create).toHaveBeenCalledOnce();
 });
+
+test("a page ignores parameters that it does not know, and the API rejects them", async () => {
+  const { app } = await serve({ docsDir: import.meta.dirname });
+  const urls = ["/?utm_source=x", "/docs/a/b?v=2", "/topics?utm_source=x"];
+  expect(await Promise.all(urls.map(async (url) => (await app.inject(url)).statusCode))).toEqual([200, 302, 422]);
+});
+
+test("a 405 lists only methods that work, and a hint never leads to a wider deletion", async () => {
+  const { app } = await serve();
+  expect((await app.inject("/sql")).headers.allow).toBe("POST");
+  const { body } = await app.inject({ method: "DELETE", url: "/topics/seats/" });
+  expect(body).toContain("a name may be missing");
+});

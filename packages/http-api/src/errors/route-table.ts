@@ -72,7 +72,8 @@ export class RouteTable {
     const patterns = this.#routes.map(({ segments }) => segments);
     return [
       httpProblem("unknown-path", `no endpoint exists at ${JSON.stringify(path.slice(0, 200))}`, {
-        hint: keyDeletionHint(request.method, path) ?? pathHint(path, patterns) ?? first,
+        hint:
+          keyDeletionHint(request.method, path) ?? slashHint(request.method, path) ?? pathHint(path, patterns) ?? first,
       }),
       {},
     ];
@@ -86,9 +87,14 @@ function keyDeletionHint(method: string, path: string): string | null {
   return `to delete a key, write a tombstone: POST {"key":KEY,"tombstone":true} to ${topicPath}/records`;
 }
 
+/** Without its last slash, such a path would delete the whole of what it meant to delete a part of. */
+function slashHint(method: string, path: string): string | null {
+  return method === "DELETE" && path.endsWith("/") ? "the path ends with a slash, so a name may be missing" : null;
+}
+
 function matches(pattern: readonly string[], path: readonly string[]): boolean {
   for (let i = 0; i < pattern.length; i++) {
-    if (pattern[i] === "*") return true;
+    if (pattern[i] === "*") return i < path.length;
     if (i >= path.length || (!pattern[i]!.startsWith(":") && pattern[i] !== path[i])) return false;
     if (pattern[i]!.startsWith(":") && path[i] === "") return false;
   }

@@ -42,7 +42,15 @@ export function whenReady(...plugins: FastifyPluginAsyncTypebox[]): FastifyPlugi
 /** These routes are not part of the API, so a proxy that exposes only `/v1` does not expose them. */
 export function unversioned(...plugins: FastifyPluginAsyncTypebox[]): FastifyPluginAsyncTypebox {
   return async (app) => {
-    app.addHook("onRoute", (route) => void ((route.config ??= {}).isUnversioned = true));
+    app.addHook("onRoute", (route) => {
+      (route.config ??= {}).isUnversioned = true;
+      // Links to pages and files collect parameters that are not meant for us, such as `?utm_source=` or `?v=2`.
+      if (route.config.permission === "public")
+        route.schema = {
+          ...route.schema,
+          querystring: { ...(route.schema!.querystring as object), additionalProperties: true },
+        };
+    });
     app.addHook("onRequest", (request, reply, done) => (request.isVersioned ? reply.callNotFound() : done()));
     for (const plugin of plugins) app.register(plugin);
   };
