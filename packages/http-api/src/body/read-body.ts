@@ -163,8 +163,8 @@ function tooLarge(bytesMax: number): never {
   throwProblem(
     httpProblem(
       "body-too-large",
-      `a buffered body is limited to ${bytesMax} bytes after decompression; stream many records as ` +
-        "application/x-ndjson, or as text/plain with split=lines, which have no total limit",
+      `a buffered body is limited to ${bytesMax} bytes after decompression; when producing, stream many records ` +
+        "as application/x-ndjson, or as text/plain with split=lines, which have no total limit",
     ),
     { connection: "close" },
   );
