@@ -305,7 +305,8 @@ export class QueryRunner {
       if (permissions === null) {
         const reason =
           principal.tokenId === undefined
-            ? "is disabled, no longer exists or, with attach --secure, must sign in again"
+            ? "is disabled, no longer exists or, with attach --secure, must sign in again; to give its queries " +
+              `to another user, run vitrine users transfer ${principal.name} USER`
             : `is disabled, or its token ${principal.tokenId} was revoked; run vitrine users transfer`;
         return { message: `the query's creator, ${principalText(principal)}, ${reason}`, isDenied: true };
       }
