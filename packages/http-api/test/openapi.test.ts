@@ -1,8 +1,14 @@
+import { readFileSync, writeFileSync } from "node:fs";
 import { Validator } from "@seriousme/openapi-schema-validator";
+import { PROBLEM_TYPES } from "@vitrine/api";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
 import { type OpenApi, operationsOf } from "../src/docs/openapi-document.ts";
+import { liveEndpoints } from "../src/index.ts";
 import { serve } from "./harness.ts";
+import { memoryAccounts, memorySecurity } from "./memory-accounts.ts";
+import { MemoryEngine } from "./memory-engine.ts";
 
 const h = await serve();
 const text = (await h.send("GET", "/openapi.json")).text;
@@ -61,9 +67,31 @@ test("every route appears under a heading of the API reference", async () => {
   expect([...tags].filter((tag) => !page.includes(`<h2 id="${tag.replaceAll(" ", "-")}">`))).toEqual([]);
 });
 
-test("the document is small, and has no construct that generators reject", () => {
-  // This server lacks a gateway's monitoring routes and authentication, which must also fit into 300 kB.
-  expect(Buffer.byteLength(text)).toBeLessThan(275_000);
+test("the largest document, that of a secured gateway, is small and says who may call each route", async () => {
+  const engine = new MemoryEngine();
+  const { accounts, local } = memoryAccounts();
+  const live = liveEndpoints(new LiveCluster({ engine, version: "1", run: "r" }));
+  const { app } = await serve({ engine, live, security: memorySecurity(accounts, { local }) });
+  const response = await app.inject("/openapi.json");
+  expect(response.rawPayload.length).toBeLessThan(300_000);
+  const { security, paths } = response.json<{
+    security: object[];
+    paths: Record<string, { get: { security?: object[] } }>;
+  }>();
+  const acceptedBy = (path: string) => (paths[`/v1${path}`]!.get.security ?? security).flatMap(Object.keys).join(" ");
+  expect(["/livez", "/topics", "/topics/{topic}/records", "/faults"].map(acceptedBy)).toEqual([
+    "",
+    "password bearer",
+    "password bearer url",
+    "password bearer token",
+  ]);
+});
+
+test("the document names every error", () => {
+  expect(Object.keys(PROBLEM_TYPES).filter((slug) => !text.includes(` ${slug}`))).toEqual([]);
+});
+
+test("the document has no construct that generators reject", () => {
   expect(text).not.toMatch(/"items":(false|true|\[)|"(patternProperties|additionalItems)"|"enum":\[(true|false)/);
   expect(JSON.stringify(document.paths)).not.toMatch(/"(properties|enum)":/);
 });
@@ -74,7 +102,11 @@ test("the names in generated clients are stable, and none is numbered", async ()
   const functions = operationsOf(document).flatMap(({ operation }) => operation.operationId ?? []);
   expect(functions).toHaveLength(operationsOf(document).length);
   expect(functions).toContain("getStatusReady");
-  await expect(`${[...classes, ...functions.toSorted()].join("\n")}\n`).toMatchFileSnapshot("openapi-names.txt");
+  // A new name breaks no client, so it is recorded only for a release.
+  const names = [...classes, ...functions.toSorted()];
+  const file = new URL("openapi-names.txt", import.meta.url);
+  expect(new Set(readFileSync(file, "utf8").trim().split("\n")).difference(new Set(names))).toEqual(new Set());
+  if (process.env["RECORD_NAMES"] === "1") writeFileSync(file, `${names.join("\n")}\n`);
 });
 
 test("the reference opens with ten operations, and shows every field of every schema that it links to", async () => {

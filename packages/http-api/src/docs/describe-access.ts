@@ -3,6 +3,9 @@ import { PROCESS_CONTROL, type RoutePermission } from "@vitrine/http-server";
 import type { FastifyContextConfig, FastifySchema } from "fastify";
 import { replies } from "../routes/schemas.ts";
 
+/** The credentials that a secured server accepts on most routes. The document states them once. */
+export const USUAL_SECURITY = [{ password: [] }, { bearer: [] }];
+
 /** A secured server also lists the accepted credentials, and the responses to a failed authentication. */
 export function describeAccess(schema: FastifySchema, config: FastifyContextConfig, isSecured: boolean): FastifySchema {
   const { permission, openTo = [] } = config;
@@ -10,13 +13,16 @@ export function describeAccess(schema: FastifySchema, config: FastifyContextConf
   const forPages = openTo.includes("page-token") ? ` Accepts page tokens${limit}.` : "";
   const needs = `Permission: ${permissionText(permission!)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
-  if (!isSecured || permission === "public") return { ...schema, description };
+  if (!isSecured) return { ...schema, description };
+  if (permission === "public") return { ...schema, description, security: [] };
   const startupToken = permission === PROCESS_CONTROL ? [{ token: [] }] : [];
   const urlToken = openTo.includes("url-token") ? [{ url: [] }] : [];
+  const { security: _withoutUsers, ...rest } = schema;
+  const further = [...startupToken, ...urlToken];
   return {
-    ...schema,
+    ...rest,
     description,
-    security: [{ password: [] }, { bearer: [] }, ...startupToken, ...urlToken],
+    ...(further.length > 0 && { security: [...USUAL_SECURITY, ...further] }),
     response: { ...replies({}, [401, 403, 429, 503]), ...(schema.response as object) },
   };
 }

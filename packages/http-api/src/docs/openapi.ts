@@ -3,12 +3,12 @@ import swagger from "@fastify/swagger";
 import { createServer } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import type { HttpContext } from "../options.ts";
-import { describeAccess } from "./describe-access.ts";
+import { describeAccess, USUAL_SECURITY } from "./describe-access.ts";
 import { pascalCase } from "./named-schemas.ts";
 import { type OpenApi, operationsOf } from "./openapi-document.ts";
 import { shareComponents } from "./shared-components.ts";
 
-async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<void> {
+async function addOpenApi(app: FastifyInstance, context: HttpContext, isSecured: boolean): Promise<void> {
   await app.register(swagger, {
     hideUntagged: true,
     openapi: {
@@ -21,6 +21,7 @@ async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<v
         license: { name: "Apache-2.0", identifier: "Apache-2.0" },
       },
       servers: [{ url: context.pathPrefix || "/" }],
+      ...(isSecured && { security: USUAL_SECURITY }),
       tags: [
         { name: "records", description: "Produce and consume records" },
         { name: "transactions", description: "Atomic writes and open transactions" },
@@ -64,8 +65,8 @@ async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<v
 export async function openApiText(routes: FastifyInstance["routes"], context: HttpContext): Promise<string> {
   // The plugin must be registered before the routes. With an instance of its own, it is loaded only when needed.
   const app = createServer({ exposeHeadRoutes: false });
-  await addOpenApi(app, context);
   const isSecured = context.security?.authenticator !== undefined;
+  await addOpenApi(app, context, isSecured);
   for (const { method, url, schema, config } of routes) {
     if (method === "HEAD" || schema?.tags === undefined) continue;
     // A body that only offers another way to send the query would give generated clients each option twice.

@@ -1,5 +1,5 @@
 /** Moves the schemas, the error response and repeated parameters to an OpenAPI document's components. */
-import { ProblemSchema } from "@vitrine/api";
+import { PROBLEM_TYPES, ProblemSchema } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import { NamedSchemas, pascalCase } from "./named-schemas.ts";
 import {
@@ -12,6 +12,10 @@ import {
 } from "./openapi-document.ts";
 
 const PROBLEM = "application/problem+json";
+/** The slugs are text and not an enum, because a generated client must accept those of a later release. */
+const PROBLEM_DESCRIPTION =
+  "Every error, listed or not, is a problem document (RFC 9457). Its slug names a Kafka error, or is one of: " +
+  Object.keys(PROBLEM_TYPES).join(" ");
 
 export function shareComponents(document: OpenApi): void {
   const operations = operationsOf(document).map(({ operation }) => operation);
@@ -33,7 +37,7 @@ export function shareComponents(document: OpenApi): void {
   Object.assign(document.components, {
     schemas: objectOf(schemas.byName),
     parameters: shareParameters(operations),
-    responses: { Problem: { description: "Every error, listed or not, is a problem document (RFC 9457)", content } },
+    responses: { Problem: { description: PROBLEM_DESCRIPTION, content } },
   });
 }
 
