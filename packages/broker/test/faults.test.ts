@@ -10,6 +10,7 @@ import {
   type FaultSync,
   seededRandom,
   ZERO_UUID,
+  VERSION,
 } from "@vitrine/core";
 import {
   buildBatch,
@@ -375,7 +376,7 @@ test("FI5 replication, the cluster's own services and closed connections are not
   gateway.inject({ request: "Produce", error: "NOT_ENOUGH_REPLICAS" });
   const exempt: Partial<RequestContext>[] = [
     { listener: "local" },
-    { software: () => ({ name: "vitrine-connect", version: null }) },
+    { software: () => ({ name: "vitrine-connect", version: VERSION }) },
     { isClosed: () => true },
   ];
   const writes = exempt.map((from) => gateway.write("a", ["orders"], from));
