@@ -1,5 +1,6 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { ContainedErrors } from "@vitrine/core";
+import type { OwnReplicaSource } from "@vitrine/operations";
 import { expect, test, vi } from "vitest";
 import { OnDemand } from "../src/on-demand.ts";
 import { serve, serveRoutes } from "./harness.ts";
@@ -22,6 +23,13 @@ test("the other routes are loaded once, at the first request that a start does n
   const responses = await Promise.all(urls.map((url) => app.inject(url)));
   expect(responses.map(({ body }) => body)).toEqual(urls);
   expect(declare).toHaveBeenCalledOnce();
+});
+
+test("a broker reports its replicas without loading the other routes", async () => {
+  const declare = vi.fn(async () => {});
+  const app = await serveRoutes(declare, { role: "broker", ownReplicas: {} as OwnReplicaSource });
+  expect((await app.inject("/replica-reports/id?unknown=1")).statusCode).toBe(422);
+  expect(declare).not.toHaveBeenCalled();
 });
 
 test("a 404 and a 405 know all routes, and count as the server's errors", async () => {

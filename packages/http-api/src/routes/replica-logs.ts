@@ -1,24 +1,14 @@
-/** GET /topics/{topic}/replica-logs: one snapshot of each replica's own log, and the brokers' reports behind it. */
+/** GET /topics/{topic}/replica-logs: one snapshot of each replica's own log. */
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { type PartitionLogs, REPLICA_LOGS_PARTITIONS_MAX, ReplicaLogsReply } from "@vitrine/api";
-import type { NodeId, Uuid } from "@vitrine/core";
+import type { NodeId } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import {
-  type BrokerReport,
-  CONSUMERS_LISTED_MAX,
-  kafkaReport,
-  mergePartition,
-  type OwnReplicaSource,
-  ownReports,
-  type ReportQuery,
-  SilentBrokers,
-  withoutMarkerLag,
-} from "@vitrine/operations";
+import { type BrokerReport, kafkaReport, mergePartition, SilentBrokers, withoutMarkerLag } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
-import Type from "typebox";
-import { mayDescribeCluster, onCluster, onTopic } from "../access/permissions.ts";
+import { mayDescribeCluster, onTopic } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
 import { findTopicToRead, listedPartitions } from "../reading/records/read-options.ts";
+import { ownReport, subscribersOf } from "../replica-logs/own-report.ts";
 import { ReplicaLogsQuery, reportQueryOf } from "../replica-logs/report-query.ts";
 import { requestReport } from "../replica-logs/request-report.ts";
 import { replies, TopicParams } from "./schemas.ts";
@@ -84,42 +74,6 @@ export const replicaLogRoutes: FastifyPluginAsyncTypebox = async (app) => {
     },
   });
 };
-
-/**
- * The report that another process requests from this broker. It names the topic by its id, which a recreated topic does
- * not share, and needs no metadata, so a starting or isolated broker responds at once.
- */
-export const replicaReportRoutes: FastifyPluginAsyncTypebox = async (app) => {
-  const { ownReplicas } = app.apiOptions;
-  if (ownReplicas === undefined) return;
-  app.get("/replica-reports/:id", {
-    schema: {
-      hide: true,
-      params: Type.Object({ id: Type.String() }),
-      querystring: ReplicaLogsQuery,
-    },
-    config: { permission: onCluster("CLUSTER_ACTION") },
-    handler({ context, params, query }) {
-      const partitions = query.partitions?.split(",").map(Number) ?? [];
-      return ownReport(context, ownReplicas, params.id as Uuid, reportQueryOf(partitions, query));
-    },
-  });
-};
-
-async function ownReport(
-  context: RequestContext,
-  source: OwnReplicaSource,
-  topicId: Uuid,
-  query: ReportQuery,
-): Promise<BrokerReport> {
-  const subscribers = subscribersOf(context, topicId, query);
-  return { replicas: await ownReports(source, topicId, query), logEnds: [], subscribers };
-}
-
-function subscribersOf({ engine, tails }: RequestContext, topicId: Uuid, { partitions }: ReportQuery) {
-  const topic = engine.topicById(topicId);
-  return topic ? tails.all.subscribers.positions(topic.name, partitions, CONSUMERS_LISTED_MAX) : [];
-}
 
 /** The brokers with a replica, and this one for its subscribers. A broker that is known to be frozen is left out. */
 function brokersToAsk({ engine, processControl }: RequestContext, topic: TopicInfo, partitions: readonly number[]) {

@@ -1,7 +1,8 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { healthRoutes } from "./health.ts";
 import { produceRoutes } from "./produce.ts";
-import { whenReady } from "./scopes.ts";
+import { replicaReportRoutes } from "./replica-reports.ts";
+import { unversioned, whenReady } from "./scopes.ts";
 import { topicRoutes } from "./topics.ts";
 
 interface Options {
@@ -15,6 +16,8 @@ interface Options {
 export const startRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { socketRoutes }) => {
   app.register(healthRoutes);
   app.register(whenReady(topicRoutes, produceRoutes));
+  // A broker that takes a second to report counts as silent, and loading all routes can take that long under load.
+  app.register(unversioned(replicaReportRoutes));
   // A gateway follows each broker's views over a WebSocket.
   if (app.context.role === "broker" && socketRoutes !== undefined) app.register(await socketRoutes());
 };
