@@ -1,6 +1,3 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import tailwindcss from "@tailwindcss/vite";
 import react from "@vitejs/plugin-react";
 import { defineConfig, type Plugin } from "vite";
@@ -16,27 +13,12 @@ const withoutTypeBox: Plugin = {
   },
 };
 
-/** A smaller file fits in one packet as it is. */
-const COMPRESSED_BYTES_MIN = 1_000;
-
-/** The server sends `NAME.gz` in place of `NAME`. Browsers accept Brotli only over HTTPS and from localhost. */
-const compressedCopies: Plugin = {
-  name: "compressed copies",
-  writeBundle({ dir }, bundle) {
-    for (const name of Object.keys(bundle).filter((file) => /^assets\/.*\.(?:js|css|svg)$/.test(file))) {
-      const path = join(dir!, name);
-      const bytes = readFileSync(path);
-      if (bytes.length >= COMPRESSED_BYTES_MIN) writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
-    }
-  },
-};
-
 /**
  * One page, files with hashed names, nothing inlined: the gateway's CSP is `default-src 'self'`.
  * recharts is reached only by a dynamic import, so it becomes a chunk of its own.
  */
 export default defineConfig({
-  plugins: [react(), tailwindcss(), withoutTypeBox, compressedCopies],
+  plugins: [react(), tailwindcss(), withoutTypeBox],
   // The console can be served under any path prefix. The server makes the page's links absolute.
   base: "./",
   build: {

@@ -1,7 +1,6 @@
 import { mkdtempSync, mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import { beforeAll, expect, test } from "vitest";
 import type { OpenApi } from "../src/docs/openapi-document.ts";
@@ -279,7 +278,6 @@ test("the console's files, its fallback, and the manual", async () => {
   });
   expect((await h.send("GET", "/favicon.svg")).status).toBe(200);
   writeFileSync(join(dir, "assets", "large-1.js"), "let x = 1;\n".repeat(1_000));
-  writeFileSync(join(dir, "assets", "large-1.js.gz"), gzipSync("let x = 1;\n".repeat(1_000)));
   const sizes = ["gzip, br", "br", "gzip;q=0"].map(async (accepted) => {
     const { headers, text } = await h.send("GET", "/assets/large-1.js", undefined, { "accept-encoding": accepted });
     expect(headers["vary"]).toContain("Accept-Encoding");

@@ -13,7 +13,7 @@ import type { ApiOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { indexDocument } from "./index-document.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
-import { sendFile } from "./static-files.ts";
+import { compressAsset, sendFile } from "./static-files.ts";
 
 /** An asset's name contains a hash of its content. */
 const IMMUTABLE = "public, max-age=31536000, immutable";
@@ -60,8 +60,10 @@ export const consoleRoutes: FastifyPluginAsyncTypebox = async (app) => {
       },
       (_request, reply) => sendShell(reply, consoleDir, options),
     );
-  app.get<{ Params: { "*": string } }>("/assets/*", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
-    sendFile(reply, join(consoleDir, "assets"), request.params["*"], IMMUTABLE),
+  app.get<{ Params: { "*": string } }>(
+    "/assets/*",
+    { config: PUBLIC, schema: { hide: true }, onSend: compressAsset },
+    (request, reply) => sendFile(reply, join(consoleDir, "assets"), request.params["*"], IMMUTABLE),
   );
   app.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(reply, consoleDir, request.params.file),

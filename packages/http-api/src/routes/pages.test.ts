@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gunzipSync } from "node:zlib";
 import { afterAll, expect, test } from "vitest";
 import { serve } from "../../test/harness.ts";
 import type { HttpApiOptions } from "../index.ts";
@@ -23,7 +23,6 @@ afterAll(() => rmSync(directory, { recursive: true }));
 mkdirSync(join(directory, "console/assets"), { recursive: true });
 mkdirSync(join(directory, "images"));
 for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text);
-writeFileSync(join(directory, "console/assets/app.js.gz"), gzipSync(FILES["console/assets/app.js"]));
 const PATHS = { consoleDir: join(directory, "console"), clientFile: join(directory, "client.js") };
 
 async function start(options: Partial<HttpApiOptions>) {
@@ -49,7 +48,7 @@ test("each file is served with its own content, type, cache policy and tag", asy
     const { body, headers } = await get(url);
     expect([body, headers["content-type"], headers["cache-control"]]).toEqual([FILES[file], type, cache]);
     expect((await get(url, { "if-none-match": headers.etag })).statusCode).toBe(304);
-    // Only this file has a compressed copy.
+    // Only this file is large enough to be compressed.
     const gzip = await get(url, { "accept-encoding": "br, gzip" });
     const isCompressed = url === "/assets/app.js";
     expect(isCompressed ? gunzipSync(gzip.rawPayload).toString() : gzip.body).toBe(FILES[file]);
