@@ -157,7 +157,7 @@ export async function httpApi(
     const instance = Object.assign(createInstance(), { errorCounts: app.errorCounts, unsent });
     await addHooks(instance);
     const { allRoutes } = await import("./routes/all-routes.ts");
-    await instance.register(allRoutes, { liveRoutes: await live?.routes() });
+    await instance.register(allRoutes, { liveRoutes: live?.routes });
     await instance.ready();
     return { instance, table: new RouteTable(instance.routes) };
   });
