@@ -3,7 +3,6 @@ import { healthRoutes } from "./health.ts";
 import { produceRoutes } from "./produce.ts";
 import { replicaReportRoutes } from "./replica-reports.ts";
 import { unversioned, whenReady } from "./scopes.ts";
-import { topicRoutes } from "./topics.ts";
 
 interface Options {
   readonly socketRoutes: (() => Promise<FastifyPluginAsyncTypebox>) | undefined;
@@ -15,9 +14,10 @@ interface Options {
  */
 export const startRoutes: FastifyPluginAsyncTypebox<Options> = async (app, { socketRoutes }) => {
   app.register(healthRoutes);
-  app.register(whenReady(topicRoutes, produceRoutes));
+  app.register(whenReady(produceRoutes));
   // A broker that takes a second to report counts as silent, and loading all routes can take that long under load.
   app.register(unversioned(replicaReportRoutes));
-  // A gateway follows each broker's views over a WebSocket.
-  if (app.context.role === "broker" && socketRoutes !== undefined) app.register(await socketRoutes());
+  // A gateway creates the declared topics through its own API, and follows each broker's views over a WebSocket.
+  if (app.context.role === "gateway") app.register(whenReady((await import("./topics.ts")).topicRoutes));
+  else if (socketRoutes !== undefined) app.register(await socketRoutes());
 };
