@@ -70,7 +70,7 @@ export const topicRoutes: FastifyPluginAsyncTypebox = async (app) => {
       operationId: "createTopic",
       summary: "Create a topic, or verify that the existing topic matches",
       params: TopicParams,
-      headers: Type.Object({ "if-none-match": Type.Optional(Type.Literal("*", { description: "412 if it exists" })) }),
+      headers: Type.Object({ "if-none-match": Type.Optional(Type.String({ description: "*: 412 if it exists" })) }),
       querystring: ChangeQuery,
       ...optionalBody(CreateTopicBody),
       response: replies(
