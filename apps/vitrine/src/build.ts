@@ -132,8 +132,8 @@ async function writeBundle(entries: Record<string, string>, options: InputOption
   return written.output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }
 
-/** The comment above a module of a large library that only one connector loads. */
-const RARE_LIBRARY = /^\/\/ \S*node_modules\/@(?:aws-sdk|redis)\//m;
+/** The comment above a module of a large library that only one connector loads, or that issues certificates. */
+const RARE_LIBRARY = /^\/\/ \S*node_modules\/(?:@aws-sdk|@redis|@peculiar|hyparquet)\//m;
 
 type Shrink = (name: string, code: string) => string;
 
