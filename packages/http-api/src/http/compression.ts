@@ -1,5 +1,6 @@
 /** Compresses large responses for clients that accept gzip. */
 import { once } from "node:events";
+import { pipeline, Readable } from "node:stream";
 import { constants, createGzip, gzip } from "node:zlib";
 import { acceptsGzip } from "@vitrine/http-server";
 import type { onSendHookHandler } from "fastify";
@@ -34,6 +35,26 @@ const onSend: onSendHookHandler = (request, reply, payload, done) => {
 
 /** Route options, for a complete response. Streams bypass Fastify's hooks. */
 export const COMPRESSIBLE = { onSend };
+
+/** A smaller file fits in one packet as it is. */
+const COMPRESSED_FILE_BYTES_MIN = 1_000;
+
+const onSendFile: onSendHookHandler = (request, reply, payload, done) => {
+  const isText = /javascript|css|svg/.test(String(reply.getHeader("content-type")));
+  const isLarge = Number(reply.getHeader("content-length")) >= COMPRESSED_FILE_BYTES_MIN;
+  if (!(payload instanceof Readable && isText && isLarge && acceptsGzip(request))) return done(null, payload);
+  reply.removeHeader("content-length").header("content-encoding", "gzip");
+  reply.header("etag", String(reply.getHeader("etag")).replace(/"$/, '-gz"'));
+  // A client's disconnect destroys both streams.
+  const compressed = pipeline(payload, createGzip({ level: constants.Z_BEST_COMPRESSION }), () => {});
+  done(null, compressed);
+};
+
+/**
+ * Route options, for a file that a browser fetches only once. Compressing it then, at the highest level, is better than
+ * adding 0.9 MB of compressed copies to the package.
+ */
+export const COMPRESSIBLE_FILE = { onSend: onSendFile };
 
 /**
  * Writes a body that is too large to hold at once, compressed. Each part is awaited, so a response has only one task

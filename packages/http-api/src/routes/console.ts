@@ -10,10 +10,11 @@ import Type from "typebox";
 import { PUBLIC } from "../access/permissions.ts";
 import { sendProblem } from "../errors/error-reply.ts";
 import type { ApiOptions } from "../options.ts";
+import { COMPRESSIBLE_FILE } from "../http/compression.ts";
 import { querySchema } from "../http/query.ts";
 import { indexDocument } from "./index-document.ts";
 import { rejectIfUninstalled } from "./installed-files.ts";
-import { compressAsset, sendFile } from "./static-files.ts";
+import { sendFile } from "./static-files.ts";
 
 /** An asset's name contains a hash of its content. */
 const IMMUTABLE = "public, max-age=31536000, immutable";
@@ -62,7 +63,7 @@ export const consoleRoutes: FastifyPluginAsyncTypebox = async (app) => {
     );
   app.get<{ Params: { "*": string } }>(
     "/assets/*",
-    { config: PUBLIC, schema: { hide: true }, onSend: compressAsset },
+    { config: PUBLIC, schema: { hide: true }, ...COMPRESSIBLE_FILE },
     (request, reply) => sendFile(reply, join(consoleDir, "assets"), request.params["*"], IMMUTABLE),
   );
   app.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
