@@ -24,7 +24,7 @@ export async function createHttpServer(options: HttpApiOptions): Promise<Fastify
 }
 
 function createInstance(pathPrefix: string, security?: HttpApiOptions["security"], defaultRoute?: RequestListener) {
-  return createServer({
+  const app: FastifyInstance = createServer({
     rewriteUrl: ({ url = "/" }) => routedUrl(url, pathPrefix),
     security,
     genReqId: requestId,
@@ -34,13 +34,16 @@ function createInstance(pathPrefix: string, security?: HttpApiOptions["security"
       querystringParser: parseQueryString,
       ...(defaultRoute && { defaultRoute }),
     },
-    frameworkErrors: (error, _request, reply) => void sendProblem(reply, toProblem(error)),
+    frameworkErrors: (error, request, reply) => {
+      if (app.screenRequest(request, reply)) sendProblem(reply, toProblem(error));
+    },
     clientErrorHandler: rejectSocket,
     // Fastify's own 503 has no CORS headers and closes an EventSource permanently, so `httpApi` sends the response.
     return503OnClosing: false,
     // No plugin waits for I/O, and a process may be frozen while it loads its routes.
     pluginTimeout: 0,
   });
+  return app;
 }
 
 /**

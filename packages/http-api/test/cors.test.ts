@@ -147,3 +147,21 @@ test("HS11: without security, a records-only origin reaches only the listed rout
     expect(payload, route).toContain("/problems/records-only-origin");
   }
 });
+
+test.each([
+  ["/topics/100%/records", 400],
+  [`/topics/${"a".repeat(3_000)}/records`, 414],
+])("a page can read the error for a path that the router rejects: %.30s", async (url, status) => {
+  const { app } = await shop();
+  const headers = { host: "localhost:8080", ...page };
+  const responses = await Promise.all([
+    app.inject({ url, headers }),
+    app.inject({ method: "OPTIONS", url, headers: { ...headers, "access-control-request-method": "PUT" } }),
+    app.inject({ url, headers: { ...headers, origin: "http://other.test" } }),
+  ]);
+  expect(responses.map((one) => [one.statusCode, one.headers["access-control-allow-origin"]])).toEqual([
+    [status, SHOP],
+    [204, SHOP],
+    [403, undefined],
+  ]);
+});

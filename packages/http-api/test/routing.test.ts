@@ -83,3 +83,14 @@ test("a 405 lists only methods that work, and a hint never leads to a wider dele
   const { body } = await app.inject({ method: "DELETE", url: "/topics/seats/" });
   expect(body).toContain("a name may be missing");
 });
+
+test.each([
+  ["GET", "/topics/", undefined, "remove the extra slash"],
+  ["GET", "/topics//records", undefined, "add the name"],
+  ["GET", "/topics/100%", undefined, "%25"],
+  ["POST", "/topics/orders/values", "json", "application/json"],
+] as const)("%s %s with the content type %s says how to correct it", async (method, url, type, advice) => {
+  const { app } = await serve();
+  const body = type === undefined ? {} : { headers: { "content-type": type }, payload: "1" };
+  expect((await app.inject({ method, url, ...body })).json().hint).toContain(advice);
+});

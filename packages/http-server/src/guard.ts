@@ -16,6 +16,14 @@ import type { Authentication, HttpSecurity, Identity, RoutePermission, Unauthent
 import { PROCESS_CONTROL, UNSECURED } from "./security.ts";
 
 declare module "fastify" {
+  interface FastifyInstance {
+    /**
+     * The part of the guard that precedes authentication. It returns false if it has responded. Call it in
+     * `frameworkErrors`, where no hook runs, so that a page can read the error for a malformed path too.
+     */
+    screenRequest(request: FastifyRequest, reply: FastifyReply): boolean;
+  }
+
   interface FastifyRequest {
     /** The authenticated caller. On a public route without valid credentials, it is `SIGNED_OUT`. */
     identity: Identity;
@@ -117,7 +125,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     if (unsupported !== null) return reject(reply, unsupported);
     done();
   };
-  app.addHook("onRequest", (request, reply, done) => {
+  const screen = (request: FastifyRequest, reply: FastifyReply): boolean => {
     const { method, headers } = request;
     // Browsers send Origin with every POST. Other clients ignore these headers, so their writes need not pay for them.
     if (method === "POST" && headers.origin === undefined) reply.header("x-content-type-options", "nosniff");
@@ -128,10 +136,15 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
       countRejection(request, problem);
       explainRejectedOrigin(reply);
     }
-    if (problem !== null) return reject(reply, problem);
     // Browsers send no credentials with a preflight request, so it is handled before authentication.
     const preflight = preflightHeaders(method, headers);
-    if (preflight !== null) return void reply.code(204).headers(preflight).send();
+    if (problem !== null) reject(reply, problem);
+    else if (preflight !== null) void reply.code(204).headers(preflight).send();
+    return problem === null && preflight === null;
+  };
+  app.decorate("screenRequest", screen);
+  app.addHook("onRequest", (request, reply, done) => {
+    if (!screen(request, reply)) return;
     const result = authenticate(request);
     if (!(result instanceof Promise)) return admit(request, reply, result, done);
     result

@@ -43,7 +43,8 @@ export const NOT_FOR_URLS = unauthenticated(
 export const NOT_A_URL_TOKEN_ROUTE = unauthenticated(
   "misplaced-token",
   "this method and path do not accept ?access_token=",
-  "write with POST (curl -T needs -X POST) to /topics/TOPIC/values or /records, without a trailing slash",
+  "read with GET /topics/TOPIC/records, or write with POST (curl -T needs -X POST) to /topics/TOPIC/values or " +
+    "/records, without a trailing slash",
 );
 
 export const SESSION_ENDED = unauthenticated("session-ended", "the session has expired or was ended", "sign in again");

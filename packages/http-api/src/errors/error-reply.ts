@@ -49,7 +49,7 @@ export function setErrorReplies(app: FastifyInstance, errors: ContainedErrors): 
       (error: unknown) => sendError(error, request, reply),
     );
   const sendError = (error: unknown, request: FastifyRequest, reply: FastifyReply) => {
-    const failure = toProblem(error);
+    const failure = withEmptyNameHint(toProblem(error), request);
     // A revocation interrupts the handler, which then fails for some other reason.
     const revoked = revocationProblem(reply);
     const problem = revoked === null ? failure : { ...revoked, side_effects: failure.side_effects };
@@ -65,6 +65,15 @@ export function setErrorReplies(app: FastifyInstance, errors: ContainedErrors): 
     request.is404 ? sendMissing(request, reply) : sendError(error, request, reply),
   );
   app.setNotFoundHandler(sendMissing);
+}
+
+/** The router reads `/topics/` as the topic with an empty name, which is rarely what the caller meant. */
+function withEmptyNameHint(problem: Problem, { params }: FastifyRequest): Problem {
+  const isEmpty =
+    problem.status < 500 && Object.entries(params ?? {}).some(([name, value]) => name !== "*" && value === "");
+  return isEmpty
+    ? { ...problem, hint: "the path has an empty name; add the name, or remove the extra slash" }
+    : problem;
 }
 
 /**
