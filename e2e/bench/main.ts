@@ -13,6 +13,7 @@ import { ROOT } from "../tools/run-command.ts";
 import { aged } from "./aged/aged.ts";
 import { consoleCost } from "./console.ts";
 import { failover } from "./failover.ts";
+import { interfaces } from "./interfaces/interfaces.ts";
 import { kafkaReplicated } from "./kafka.ts";
 import { describeOtherWork, thisMachine } from "./machine.ts";
 import { keepResults, reasonNotToKeep } from "./page.ts";
@@ -48,6 +49,7 @@ const BENCHES: readonly Bench[] = [
   subscribers,
   keyHistory,
   replay,
+  interfaces,
   produceHttp,
   failover,
   rollingUpgrade,
