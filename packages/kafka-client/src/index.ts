@@ -67,7 +67,14 @@ export {
 export { type FetchedBatch, fetchBatches, visitBatch } from "./read/fetch-batches.ts";
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
 export { KeyStates, type PartitionStates } from "./read/key-states.ts";
-export type { LogRecord, RecordHeader } from "./read/log-record.ts";
+export {
+  binaryStringOf,
+  type LogRecord,
+  type RecordBytes,
+  type RecordHeader,
+  sizeOfBytes,
+  utf8Of,
+} from "./read/log-record.ts";
 export { pauseOutlastsTombstones } from "./read/missed-tombstones.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";
 export { type TailStart, earlierPositions, logEndOffsets, startPositions } from "./read/start-position.ts";

@@ -13,7 +13,7 @@ export * from "./header.ts";
 export * from "./protocol-error.ts";
 export { Reader } from "./reader.ts";
 export { Writer } from "./writer.ts";
-export { partitionOfBytes, type RecordBytes, sizeOfBytes } from "./records/binary-strings.ts";
+export { binaryStringOf, partitionOfBytes, type RecordBytes, sizeOfBytes, utf8Of } from "./records/binary-strings.ts";
 export * from "./records/build.ts";
 export * from "./records/compression.ts";
 export * from "./records/delays.ts";

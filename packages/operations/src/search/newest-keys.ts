@@ -1,4 +1,4 @@
-import type { LogRecord } from "@vitrine/kafka-client";
+import { type LogRecord, binaryStringOf } from "@vitrine/kafka-client";
 
 /** A search ends when it has seen this many keys or bytes of keys. */
 const KEYS_MAX = 500_000;
@@ -16,7 +16,7 @@ export class NewestKeys {
   /** Idempotent, because a record can be read twice. */
   isNewest(partition: number, { key, offset }: LogRecord): boolean {
     if (key === null) return false;
-    const name = `${partition} ${nameOf(key)}`;
+    const name = `${partition} ${binaryStringOf(key)}`;
     const known = this.#offsets.get(name);
     if (known !== undefined) return known === offset;
     this.#offsets.set(name, offset);
@@ -31,17 +31,13 @@ export class KeyOwners {
 
   /** Takes the last record of a key in a partition. */
   add(partition: number, { key, timestampMs }: LogRecord): void {
-    const name = nameOf(key!);
+    const name = binaryStringOf(key!);
     const rival = this.#owners.get(name);
     if (rival === undefined || (timestampMs - rival.timestampMs || rival.partition - partition) > 0)
       this.#owners.set(name, { partition, timestampMs });
   }
 
   isOwner(partition: number, { key }: LogRecord): boolean {
-    return (this.#owners.get(nameOf(key!))?.partition ?? partition) === partition;
+    return (this.#owners.get(binaryStringOf(key!))?.partition ?? partition) === partition;
   }
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
 }

@@ -1,6 +1,6 @@
 /** Converts a stored record to the strings that a filter matches against. */
 import type { FilterSource } from "@vitrine/api";
-import type { LogRecord } from "@vitrine/kafka-client";
+import { type LogRecord, utf8Of } from "@vitrine/kafka-client";
 
 /** The JSON of a record's key and value; null: that part was not decoded. */
 export interface DecodedTexts {
@@ -50,5 +50,5 @@ export class RecordTexts implements FilterSource {
 }
 
 function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
+  return bytes === null ? null : utf8Of(bytes);
 }

@@ -1,5 +1,5 @@
 /** Merges the matches of several partitions by timestamp. Each partition keeps its offset order. */
-import type { LogRecord } from "@vitrine/kafka-client";
+import { type LogRecord, type RecordBytes, sizeOfBytes } from "@vitrine/kafka-client";
 import type { SearchOrder } from "./search-window.ts";
 
 export interface FoundRecord {
@@ -20,8 +20,8 @@ interface Queue {
 const RECORD_OVERHEAD_BYTES = 200;
 
 /** The memory that holding a record takes. */
-export function heldBytesOf({ key, value, headers }: LogRecord): number {
-  let bytes = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+export function heldBytesOf({ key, value, headers }: LogRecord<RecordBytes>): number {
+  let bytes = RECORD_OVERHEAD_BYTES + sizeOfBytes(key) + sizeOfBytes(value);
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
   return bytes;
 }

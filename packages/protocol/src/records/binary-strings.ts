@@ -14,6 +14,18 @@ export function sizeOfBytes(bytes: RecordBytes | null): number {
   return bytes === null ? 0 : bytes.length;
 }
 
+/** Invalid bytes become U+FFFD. Buffer's methods take any Uint8Array, and a wrapper costs as much as decoding. */
+export function utf8Of(bytes: Uint8Array): string {
+  return Buffer.prototype.toString.call(bytes);
+}
+
+/** One character per byte, so that comparing strings compares bytes. */
+export function binaryStringOf(bytes: Uint8Array): string {
+  return bytes.length > SHORT_BYTES
+    ? Buffer.prototype.toString.call(bytes, "latin1")
+    : shortString(bytes, 0, bytes.length);
+}
+
 /** Up to this length, a loop costs less than a call into Node. */
 const SHORT_BYTES = 32;
 
@@ -23,9 +35,10 @@ const codesByLength = Array.from({ length: SHORT_BYTES + 1 }, (_, length) => Arr
 export function nullableBinaryString(reader: Reader): string | null {
   const length = reader.varint();
   if (length < 0) return null;
-  if (length > SHORT_BYTES) return reader.latin1(length);
-  const { source } = reader;
-  const at = reader.take(length);
+  return length > SHORT_BYTES ? reader.latin1(length) : shortString(reader.source, reader.take(length), length);
+}
+
+function shortString(source: Uint8Array, at: number, length: number): string {
   const codes = codesByLength[length]!;
   for (let index = 0; index < length; index++) codes[index] = source[at + index]!;
   return String.fromCharCode.apply(null, codes);

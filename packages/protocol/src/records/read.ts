@@ -3,7 +3,7 @@ import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import type { RecordHeader } from "./build.ts";
-import { nullableBinaryString } from "./binary-strings.ts";
+import { nullableBinaryString, utf8Of } from "./binary-strings.ts";
 import { compressionOf, decompress, MAX_DECOMPRESSED_BYTES } from "./compression.ts";
 import { nextKeyHash } from "./key-hashes.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
@@ -162,10 +162,7 @@ function readHeaders(reader: Reader): readonly RecordHeader[] {
   for (let i = 0; i < count; i++) {
     const key = nullableBytes(reader);
     if (key === null) throw new ProtocolError("a record header has no key");
-    headers.push({
-      key: Buffer.from(key.buffer, key.byteOffset, key.length).toString("utf8"),
-      value: nullableBytes(reader),
-    });
+    headers.push({ key: utf8Of(key), value: nullableBytes(reader) });
   }
   return headers;
 }

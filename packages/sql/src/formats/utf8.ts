@@ -1,20 +1,20 @@
 /** Codecs for formats that are UTF-8 text. */
 import { isUtf8 } from "node:buffer";
-import { bufferOf, STRING_SERDE } from "@vitrine/streams/shared-serdes";
+import { utf8Of } from "@vitrine/protocol";
+import { STRING_SERDE } from "@vitrine/streams/shared-serdes";
 import { ValueError } from "../language/errors.ts";
 import type { Row } from "../values/value.ts";
 import type { RowCodec } from "./codec.ts";
 
-const NON_ASCII = /[\u0080-\uffff]/;
-
 export function decodeUtf8(bytes: Uint8Array): string {
-  const text = bufferOf(bytes).toString();
+  const text = utf8Of(bytes);
   if (!text.includes("\ufffd") || isUtf8(bytes)) return text;
   throw new ValueError("the bytes are not valid UTF-8; check the format and the column types with PRINT");
 }
 
 export function decodeBinaryString(bytes: string): string {
-  return NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes;
+  // Only ASCII has the same length in UTF-8, and measuring that is several times as fast as a regular expression.
+  return Buffer.byteLength(bytes) === bytes.length ? bytes : decodeUtf8(Buffer.from(bytes, "latin1"));
 }
 
 /** JSON escapes unpaired surrogates; other text formats cannot. */

@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { unquoteJson } from "@vitrine/api";
 import { csvTextCell } from "@vitrine/core";
+import { utf8Of } from "@vitrine/protocol";
 import { headersJson } from "./format.ts";
 import type { DecodedRecord } from "../../schemas/decoded-records.ts";
 
@@ -37,7 +38,5 @@ function decodedKeyText(key: DecodedRecord["decodedKey"]): string | null {
 
 function bytesCell(bytes: Uint8Array | null): string {
   if (bytes === null) return "";
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (!isUtf8(bytes)) return `"data:;base64,${buffer.toString("base64")}"`;
-  return csvTextCell(buffer.toString("utf8"));
+  return isUtf8(bytes) ? csvTextCell(utf8Of(bytes)) : `"data:;base64,${bytes.toBase64()}"`;
 }

@@ -6,6 +6,7 @@
 import { isUtf8 } from "node:buffer";
 import { isJson } from "../../body/json-scanner.ts";
 import type { LogRecord, RecordHeader } from "@vitrine/kafka-client";
+import { utf8Of } from "@vitrine/protocol";
 
 /** `auto` and `schema` are like `json`, after `inFormat` has decoded the values that have a schema. */
 export type ValueFormat = "auto" | "json" | "text" | "base64" | "schema";
@@ -22,8 +23,8 @@ export interface ValueText {
 /** Formats a value as JSON text. `auto` and `json` try unchanged JSON, then a string, then base64. */
 export function valueText(value: Uint8Array, format: ValueFormat): ValueText {
   if (format !== "base64") {
-    if (format !== "text" && isJson(value)) return { json: oneLine(utf8(value)), encoding: "json" };
-    const text = format === "text" || isUtf8(value) ? quoted(utf8(value)) : null;
+    if (format !== "text" && isJson(value)) return { json: oneLine(utf8Of(value)), encoding: "json" };
+    const text = format === "text" || isUtf8(value) ? quoted(utf8Of(value)) : null;
     if (text !== null) return { json: text, encoding: "text" };
   }
   return { json: `"${value.toBase64()}"`, encoding: "base64" };
@@ -43,7 +44,12 @@ function quoted(text: string): string | null {
 
 /** Whether JSON is unchanged as a member of a one-line object: it has no line breaks or surrounding whitespace. */
 export function isExactInline(json: Uint8Array): boolean {
-  return json[0]! > 0x20 && json[json.length - 1]! > 0x20 && !json.includes(0x0a) && !json.includes(0x0d);
+  return json[0]! > 0x20 && json[json.length - 1]! > 0x20 && !hasByte(json, 0x0a) && !hasByte(json, 0x0d);
+}
+
+/** Buffer's method compares many bytes at a time, and that of a Uint8Array only one. */
+function hasByte(bytes: Uint8Array, byte: number): boolean {
+  return Buffer.prototype.includes.call(bytes, byte);
 }
 
 /** Valid JSON has line breaks only between tokens, where a space is equivalent. */
@@ -51,13 +57,9 @@ export function oneLine(json: string): string {
   return /[\r\n]/.test(json) ? json.replace(/[\r\n]/g, " ") : json;
 }
 
-function utf8(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
-}
-
 /** Bytes as a JSON string when they are UTF-8, else null. */
 export function textOrNull(bytes: Uint8Array): string | null {
-  return isUtf8(bytes) ? JSON.stringify(utf8(bytes)) : null;
+  return isUtf8(bytes) ? JSON.stringify(utf8Of(bytes)) : null;
 }
 
 /** Formats headers as name-value pairs. A binary value gets a third element, `base64`. */

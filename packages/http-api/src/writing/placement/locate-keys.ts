@@ -3,7 +3,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { isLoadingKeys, KafkaError, type KeyStates, retry, UNAVAILABLE_MS, untilMetadata } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { LATEST_KEYS_MAX } from "@vitrine/protocol/types";
-import { keyText } from "./key-text.ts";
+import { binaryStringOf } from "@vitrine/protocol";
 import { type Holders, UNKNOWN_TIMESTAMP } from "./place-records.ts";
 import type { KeyLocations } from "./scan-for-keys.ts";
 
@@ -92,7 +92,7 @@ export async function scanTopic({ engine, topic, keys, timeoutMs }: Lookup): Pro
   // Only Apache Kafka needs a scan, so a start does not load the search code.
   const { scanForKeys } = await import("./scan-for-keys.ts");
   const scanMs = Math.min(SCAN_MS.base + SCAN_MS.perKey * (keys.length - 1), SCAN_MS.max, timeoutMs);
-  const texts = keys.map(keyText);
+  const texts = keys.map(binaryStringOf);
   const scan = (current: TopicInfo) => scanForKeys(engine, current, texts, scanMs);
   const deadline = performance.now() + Math.min(timeoutMs, scanMs + ELECTION_MS);
   const { partitionsByKey, unchecked, unreplicated } = await acrossElection(engine, topic, scan, deadline);

@@ -3,9 +3,9 @@ import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import type { Identity } from "@vitrine/http-server";
 import { fail, type KeyStates, UNAVAILABLE_MS, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { binaryStringOf } from "@vitrine/protocol";
 import { allowsKey, keyLimitOf } from "../../access/key-limit.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
-import { keyText } from "./key-text.ts";
 import { mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";
 import { type Holders, type Placed, type Placement, placeRecords } from "./place-records.ts";
 
@@ -115,7 +115,7 @@ export async function planPlacement(
     else if (options.isFile === true) return BY_HASH;
     if (!(await mayHaveStrays(keyStates, topic, keyed.length))) return BY_HASH;
   }
-  const keys = [...Map.groupBy(keyed, ({ record }) => keyText(record.key!)).values()]
+  const keys = [...Map.groupBy(keyed, ({ record }) => binaryStringOf(record.key!)).values()]
     .filter((records) => records.some(isFollowed))
     .map((records) => {
       const key = records[0]!.record.key!;

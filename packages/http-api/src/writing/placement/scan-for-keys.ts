@@ -2,7 +2,7 @@
 import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions, waitAtMost } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type OffsetRange, TopicSearch, UNFILTERED } from "@vitrine/operations";
-import { keyText } from "./key-text.ts";
+import { binaryStringOf } from "@vitrine/protocol";
 
 const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;
@@ -10,7 +10,7 @@ const HELD_BYTES_MAX = 1024 * 1024;
 const REPLICATION_WAIT_MS = 2_000;
 
 export interface KeyLocations {
-  /** By `keyText`. */
+  /** By `binaryStringOf`. */
   readonly partitionsByKey: ReadonlyMap<string, ReadonlySet<number>>;
   /** The partitions that were not searched completely. */
   readonly unchecked: readonly number[];
@@ -153,7 +153,7 @@ class KeyLookup {
 
   /** Returns whether the key was not known to be in this partition. */
   #add({ key }: LogRecord, partition: number): boolean {
-    const text = keyText(key!);
+    const text = binaryStringOf(key!);
     const partitions = this.#found.get(text) ?? new Set();
     if (partitions.has(partition)) return false;
     this.#found.set(text, partitions.add(partition));
@@ -170,7 +170,7 @@ class KeyLookup {
       isolation: "uncommitted",
       order: "newest",
       limit: Infinity,
-      allows: ({ key }) => key !== null && wanted.has(keyText(key)),
+      allows: ({ key }) => key !== null && wanted.has(binaryStringOf(key)),
       heldBytesMax: HELD_BYTES_MAX,
     });
   }

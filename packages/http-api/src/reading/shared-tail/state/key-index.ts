@@ -1,6 +1,7 @@
 /** The keys that a reader wants, and the readers that want a key (TL9). */
 import type { LogRecord } from "@vitrine/kafka-client";
-import { byteText, keyTextOf } from "./shared-record.ts";
+import { binaryStringOf } from "@vitrine/protocol";
+import { keyTextOf } from "./shared-record.ts";
 
 /** A union of keys and key prefixes. */
 export interface KeySet {
@@ -14,7 +15,7 @@ export interface KeyFilter {
   readonly key_prefix?: string | undefined;
 }
 
-/** The keys that both a token's limit and a filter allow, as `byteText`; null: all records. */
+/** The keys that both a token's limit and a filter allow, as binary strings; null: all records. */
 export function selectKeys(limit: KeySet | undefined, { key, key_prefix: prefix }: KeyFilter = {}): KeySet | null {
   const sets: KeySet[] = limit ? [{ keys: limit.keys.map(asStored), prefixes: limit.prefixes.map(asStored) }] : [];
   if (key !== undefined) sets.push({ keys: [asStored(key)], prefixes: [] });
@@ -33,7 +34,7 @@ export function isSelected(set: KeySet | null, record: LogRecord): boolean {
 }
 
 function asStored(text: string | Buffer): string {
-  return byteText(Buffer.from(text));
+  return binaryStringOf(Buffer.from(text));
 }
 
 export function hasKey(set: KeySet, key: string): boolean {

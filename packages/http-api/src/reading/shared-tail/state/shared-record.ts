@@ -1,6 +1,6 @@
 /** A record that many readers receive, with its cached encodings (TL2). */
 import type { LogRecord, RecordHeader } from "@vitrine/kafka-client";
-import { readRecords } from "@vitrine/protocol";
+import { binaryStringOf, readRecords } from "@vitrine/protocol";
 
 const ENCODINGS_MAX = 4;
 /** The approximate heap size of a record or a header, without its bytes. */
@@ -31,7 +31,7 @@ export class SharedRecord implements LogRecord {
   }
 
   get keyText(): string | null {
-    return (this.#keyText ??= this.key && byteText(this.key));
+    return (this.#keyText ??= this.key && binaryStringOf(this.key));
   }
 
   encoded(variant: string, encode: (record: LogRecord) => string): string {
@@ -62,12 +62,7 @@ export function readSharedBatch(batch: Uint8Array): SharedRecord[] {
 }
 
 export function keyTextOf(record: LogRecord): string | null {
-  return record instanceof SharedRecord ? record.keyText : record.key && byteText(record.key);
-}
-
-/** One character per byte, so that comparing strings compares bytes. */
-export function byteText({ buffer, byteOffset, length }: Uint8Array): string {
-  return Buffer.from(buffer, byteOffset, length).toString("latin1");
+  return record instanceof SharedRecord ? record.keyText : record.key && binaryStringOf(record.key);
 }
 
 function sizeOf({ key, value }: LogRecord | RecordHeader): number {
