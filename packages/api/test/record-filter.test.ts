@@ -1,3 +1,5 @@
+import { seededRandom } from "@vitrine/core";
+import { formatDecimal } from "@vitrine/formats/decimal";
 import { expect, test } from "vitest";
 import { FilteredRecord, type FilterSource, parseRecordFilter, requiredKey, quoteOperand } from "../src/index.ts";
 
@@ -214,4 +216,30 @@ test.each([
 ])("FL1 %s needs no quotes to match %s", (text, value) => {
   expect(finds(text, { ...order, value: () => value })).toBe(true);
   expect(finds(text, { ...order, value: () => "other" })).toBe(false);
+});
+
+test("numbers compare as the integers that their digits spell, however they round (FL4)", () => {
+  const random = seededRandom(1);
+  const pick = <Item>(items: readonly Item[]) => items[random.nextUint32() % items.length]!;
+  /** In units of 10^-20. Many pairs round to the same double. */
+  const anyUnits = () =>
+    pick([1n, -1n]) * (pick([0n, 990n, 2n ** 53n, 10n ** 400n]) * 10n ** 20n + pick([0n, 1n, 10n ** 19n, 10n ** 20n]));
+  const spell = (units: bigint) =>
+    pick([
+      formatDecimal({ unscaled: units, scale: 20 }),
+      `${units}e-20`,
+      ...(units % 10n ** 20n ? [] : [`${units / 10n ** 20n}`]),
+    ]);
+  for (let round = 0; round < 2_000; round++) {
+    const [found, wanted] = [anyUnits(), anyUnits()];
+    const text = spell(found);
+    // The last of duplicate members counts, and a name may have escapes.
+    const json = `{"n":${spell(anyUnits())},"id":"1e234","\\u006e":${text},"list":[${text}]}`;
+    const source = { ...order, key: () => json, value: () => json, headers: () => [["h", json] as const] };
+    const path = pick(["value.n", "key.n", "headers.h.n", "value.list[0]"]);
+    const results = ["<", "=", ">"].map((operator) => finds(`${path} ${operator} ${spell(wanted)}`, source));
+    expect(results, `${text} and ${wanted}`).toEqual([found < wanted, found === wanted, found > wanted]);
+    if (text.length > 20)
+      expect(finds(`${path} contains "${text}" and value.list contains "${text}"`, source)).toBe(true);
+  }
 });

@@ -20,8 +20,8 @@ export type FilterValue = unknown;
 export class FilteredRecord {
   readonly #source: FilterSource;
   #lower: string | null = null;
-  #key: { readonly json: FilterValue } | null = null;
-  #value: { readonly json: FilterValue } | null = null;
+  #key: Members | null = null;
+  #value: Members | null = null;
 
   constructor(source: FilterSource) {
     this.#source = source;
@@ -37,39 +37,45 @@ export class FilteredRecord {
     return this.#lower.includes(text);
   }
 
-  /** If several headers have the name, the first is used. */
-  at(field: FilterField, path: readonly (string | number)[]): FilterValue {
+  /**
+   * If several headers have the name, the first is used. Finding the digits that a double lacks costs more than
+   * parsing, so a caller can tell by the rounded value whether it needs them.
+   */
+  at(field: FilterField, path: readonly (string | number)[], needsDigits: NeedsDigits = () => true): FilterValue {
     switch (field) {
       case "partition":
       case "offset":
         return this.#source[field];
       case "headers": {
         const found = this.#source.headers().find(([name]) => name === path[0]);
-        return found === undefined ? undefined : memberOf(path.length > 1 ? jsonOf(found[1]) : found[1], path.slice(1));
+        if (found === undefined || path.length === 1) return found?.[1];
+        return new Members(found[1]).at(path.slice(1), needsDigits);
       }
       case "key":
         if (path.length === 0) return unquoteJson(this.#source.key());
-        return memberOf((this.#key ??= { json: jsonOf(this.#source.key()) }).json, path);
+        return (this.#key ??= new Members(this.#source.key())).at(path, needsDigits);
       case "value":
         if (path.length === 0) return unquoteJson(this.#source.value());
-        return memberOf((this.#value ??= { json: jsonOf(this.#source.value()) }).json, path);
+        return (this.#value ??= new Members(this.#source.value())).at(path, needsDigits);
     }
   }
 
   /** Joined with NUL, so that a match cannot span two parts. */
   #allText(): string {
-    const headers = this.#source.headers().flatMap(([name, value]) => [name, value ?? ""]);
-    return [...searchableForms(this.#source.key()), ...searchableForms(this.#source.value()), ...headers].join(
-      "\u0000",
-    );
+    let text = withPart(withPart(null, searchableForms(this.#source.key())), searchableForms(this.#source.value()));
+    for (const [name, value] of this.#source.headers()) text = withPart(withPart(text, name), value ?? "");
+    return text ?? "";
   }
 }
 
+function withPart(text: string | null, part: string | null): string | null {
+  return text === null || part === null ? (text ?? part) : `${text}\u0000${part}`;
+}
+
 /** The text, and its unescaped form if it has JSON escapes, so that a search for Zoë also finds the escaped name. */
-function searchableForms(text: string | null): readonly string[] {
-  if (text === null) return [];
-  if (!text.includes("\\")) return [text];
-  return [text, text.replaceAll(/\\(?:u([\da-f]{4})|(["\\/]))/gi, unescaped)];
+function searchableForms(text: string | null): string | null {
+  if (text === null || !text.includes("\\")) return text;
+  return withPart(text, text.replaceAll(/\\(?:u([\da-f]{4})|(["\\/]))/gi, unescaped));
 }
 
 function unescaped(_escape: string, code: string | undefined, letter: string | undefined): string {
@@ -82,10 +88,35 @@ export type FilterField = (typeof FILTER_FIELDS)[number];
 /** More digits, or a larger exponent, than a double holds. */
 const LONG_NUMBER = /\d(?:\.?\d){15}|\de\+?\d{3}/i;
 
-function jsonOf(text: string | null): FilterValue {
+/** Takes a number, or an object or array, which may contain numbers. */
+export type NeedsDigits = (rounded: number | object) => boolean;
+
+/** The members of a JSON text. Other text has none. */
+class Members {
+  readonly #text: string | null;
+  readonly #rounded: FilterValue;
+  #exact: FilterValue;
+
+  constructor(text: string | null) {
+    this.#text = text;
+    this.#rounded = jsonOf(text, JSON.parse);
+  }
+
+  at(path: readonly (string | number)[], needsDigits: NeedsDigits): FilterValue {
+    const found = memberOf(this.#rounded, path);
+    const hasNumbers = typeof found === "number" || (typeof found === "object" && found !== null);
+    if (!hasNumbers || !needsDigits(found)) return found;
+    this.#exact ??= LONG_NUMBER.test(this.#text!)
+      ? (jsonOf(this.#text, (text) => parseWithNumbers(text, readNumber)) ?? false)
+      : this.#rounded;
+    return memberOf(this.#exact, path);
+  }
+}
+
+function jsonOf(text: string | null, parse: (text: string) => unknown): FilterValue {
   if (text === null) return undefined;
   try {
-    return LONG_NUMBER.test(text) ? parseWithNumbers(text, readNumber) : JSON.parse(text);
+    return parse(text);
   } catch {
     return undefined;
   }
@@ -99,7 +130,7 @@ function readNumber(source: string, double: number): unknown {
 export function unquoteJson(text: string): string;
 export function unquoteJson(text: string | null): string | null;
 export function unquoteJson(text: string | null): string | null {
-  const json = text?.startsWith('"') === true ? jsonOf(text) : null;
+  const json = text?.startsWith('"') === true ? jsonOf(text, JSON.parse) : null;
   return typeof json === "string" ? json : text;
 }
 

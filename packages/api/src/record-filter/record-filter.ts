@@ -5,7 +5,13 @@
 import { ownValue } from "@vitrine/core";
 import { compareDecimals } from "@vitrine/formats/decimal";
 import { ExactNumber } from "@vitrine/formats/json";
-import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue } from "./filtered-record.ts";
+import {
+  FILTER_FIELDS,
+  type FilteredRecord,
+  type FilterField,
+  type FilterValue,
+  type NeedsDigits,
+} from "./filtered-record.ts";
 import {
   type FilterError,
   type FilterOperator,
@@ -158,13 +164,17 @@ class FilterParser {
         token.at,
       );
     const { field, path } = target;
-    if (comparison === "exists") return (record) => (record.at(field, path) ?? null) !== null;
+    if (comparison === "exists") return (record) => (record.at(field, path, () => false) ?? null) !== null;
     const operand = this.#tokens[this.#next];
     if (operand?.kind !== "word") return this.#fail(`expected a value to compare ${token.text} with`, this.#end);
     this.#next++;
-    if (!operand.isQuoted && !TEXT_OPERATORS.some((known) => known === comparison)) this.#checkOperand(operand);
-    const test = testOf(comparison, operand);
-    return (record) => test(record.at(field, path), record);
+    const isText = TEXT_OPERATORS.some((known) => known === comparison);
+    if (!operand.isQuoted && !isText) this.#checkOperand(operand);
+    const double = !operand.isQuoted && isDecimal(operand.text) ? Number(operand.text) : null;
+    const test = testOf(comparison, { ...operand, double });
+    // Rounding preserves order, so the digits matter only if both numbers round to the same double.
+    const needsDigits: NeedsDigits = (rounded) => isText || rounded === double;
+    return (record) => test(record.at(field, path, needsDigits), record);
   }
 
   #takeLogic(logic: "and" | "or" | "not"): boolean {
@@ -202,24 +212,30 @@ function parsePath(text: string): { readonly field: FilterField; readonly path: 
 
 type ValueTest = (value: FilterValue, record: FilteredRecord) => boolean;
 
-function testOf(comparison: FilterOperator | TextOperator, token: FilterToken & { readonly kind: "word" }): ValueTest {
-  const { text, isQuoted } = token;
-  const lower = text.toLowerCase();
+interface Operand {
+  readonly text: string;
+  readonly isQuoted: boolean;
+  /** The nearest double; null if the operand is not a number. */
+  readonly double: number | null;
+}
+
+function testOf(comparison: FilterOperator | TextOperator, operand: Operand): ValueTest {
+  const lower = operand.text.toLowerCase();
   const has = (check: (found: string) => boolean) => (value: FilterValue) => {
     const found = textOf(value);
     return found !== null && check(found.toLowerCase());
   };
   const order = (check: (difference: number) => boolean) => (value: FilterValue) => {
-    const difference = compare(value, text, isQuoted);
+    const difference = compare(value, operand);
     return difference !== null && check(difference);
   };
   // FL4: the decimal "12.50" equals 12.5.
   const isEqual: ValueTest = (value, record) =>
-    equals(value, text, isQuoted) ||
+    equals(value, operand) ||
     (typeof value === "string" &&
       value.includes(".") &&
-      !isQuoted &&
-      compare(value, text, false) === 0 &&
+      !operand.isQuoted &&
+      compare(value, operand) === 0 &&
       record.isDecoded);
   switch (comparison) {
     case "contains":
@@ -247,21 +263,23 @@ function testOf(comparison: FilterOperator | TextOperator, token: FilterToken & 
   }
 }
 
-function equals(value: FilterValue, text: string, isQuoted: boolean): boolean {
+function equals(value: FilterValue, operand: Operand): boolean {
+  const { text, isQuoted } = operand;
   if (value === undefined || value === null) return !isQuoted && text === "null";
   if (typeof value === "string") return value === text;
   if (isQuoted) return false;
-  return typeof value === "boolean" ? String(value) === text : compare(value, text, isQuoted) === 0;
+  return typeof value === "boolean" ? String(value) === text : compare(value, operand) === 0;
 }
 
 /**
  * Compares numbers, including numeric strings, by value and other strings lexicographically. Returns null if the
  * operands are not comparable.
  */
-function compare(value: FilterValue, text: string, isQuoted: boolean): number | null {
+function compare(value: FilterValue, { text, double }: Operand): number | null {
+  if (typeof value === "number" && double !== null && value !== double) return value < double ? -1 : 1;
   const found = value instanceof ExactNumber ? value.text : typeof value === "number" ? String(value) : value;
   if (typeof found !== "string") return null;
-  if (!isQuoted && isDecimal(text)) return isDecimal(found) ? compareDecimals(found, text) : null;
+  if (double !== null) return isDecimal(found) ? compareDecimals(found, text) : null;
   if (typeof value !== "string") return null;
   return value < text ? -1 : value > text ? 1 : 0;
 }
