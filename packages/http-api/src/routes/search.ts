@@ -20,8 +20,9 @@ import { problemText } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { checkQuota } from "../access/quota.ts";
 import { CSV_HEAD, csvRow } from "../reading/records/csv-row.ts";
-import { envelopeLine } from "../reading/records/envelope-line.ts";
+import { putEnvelopeLine } from "../reading/records/envelope-line.ts";
 import type { ValueFormat } from "../reading/records/format.ts";
+import { outputFor } from "../reading/records/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../reading/records/read-options.ts";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
@@ -30,12 +31,15 @@ import { querySchema } from "../http/query.ts";
 import { endCursorOf, planOf, rejectTypedKey } from "../reading/search/search-plan.ts";
 import { hasSerde } from "../reading/serdes/decode-part.ts";
 import { StreamReply } from "../http/stream-reply.ts";
+import { takeTurn } from "../http/take-turn.ts";
 import { wireRecord } from "../reading/subscriptions/wire-record.ts";
 import type { TailGate } from "../http/tail-gate.ts";
 import { ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 /** The interval between progress lines while no records match. */
 const PROGRESS_MS = 250;
+/** Few enough for progress to be reported in time. */
+const STEP_BYTES = 16 * 1024 * 1024;
 
 const { since, timestamp, partitions, isolation, value_format: valueFormat, limit } = ReadQuery.properties;
 const SearchQuery = querySchema({
@@ -160,7 +164,7 @@ async function search(gate: TailGate, request: SearchRequest, reply: FastifyRepl
   const limit = query.limit ?? (query.download === undefined ? LIMIT_DEFAULT : Infinity);
   const plan = await planOf(context, topic, query, limit);
   if (query.key !== undefined && hasSerde(plan.serdes, "key")) rejectTypedKey(topic.name);
-  const found = new TopicSearch(context.engine, plan);
+  const found = new TopicSearch(context.engine, { ...plan, stepBytes: STEP_BYTES });
   const exchange = { request, reply };
   const kind = query.download;
   // An export keeps the stored bytes.
@@ -251,18 +255,28 @@ async function download(
   },
 ): Promise<void> {
   const { type, head } = FILES[kind];
-  const line = ({ record, partition }: FoundRecord) =>
-    kind === "csv" ? csvRow(record, partition) : envelopeLine(record, keepsPartition ? partition : null);
+  const linesOf = (found: readonly FoundRecord[]) => {
+    const to = outputFor(found.map(({ record }) => record));
+    for (const { record, partition } of found)
+      if (kind === "csv") to.text(csvRow(record, partition));
+      else putEnvelopeLine(to, record, keepsPartition ? partition : null);
+    return to.bytes();
+  };
   const out = new StreamReply(request, reply, type, {
     "content-disposition": `attachment; filename="${name}.${kind}"`,
   });
   const signal = AbortSignal.any([out.gone, context.closing]);
   out.write(head);
-  while (!search.isDone && !search.isFull) {
-    const step = await search.step(signal);
+  const nextStep = () => (search.isDone || search.isFull ? null : search.step(signal));
+  for (let pending = nextStep(); pending !== null;) {
+    const step = await pending;
     if (signal.aborted || step.kind === "failed") return out.abort();
-    const text = (await inFormatEach(context, name, format, step.records, serdes)).map(line).join("");
-    if (text !== "" && !out.write(text)) await out.drained();
+    // The leaders read the next step's records while these are written. Its failure is thrown when it is awaited.
+    pending = nextStep();
+    pending?.catch(() => {});
+    if (step.records.length === 0) continue;
+    await takeTurn();
+    if (!out.write(linesOf(await inFormatEach(context, name, format, step.records, serdes)))) await out.drained();
   }
   const { skipped, undecoded = 0 } = search.progress;
   if (skipped + undecoded > 0 || search.hasTooManyKeys || search.hasHole) out.abort();

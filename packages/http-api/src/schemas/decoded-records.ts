@@ -181,6 +181,7 @@ export async function inFormatEach<Found extends { readonly record: LogRecord; r
   found: readonly Found[],
   serdes: TopicSerdes = DEFAULT_SERDES,
 ): Promise<readonly Found[]> {
+  if (decoderFor(context, topic, format, serdes) === null) return found;
   const topicOf = (one: Found) => one.topic ?? topic;
   const decoders = new Map<string, RecordDecoder>();
   for (const [name, ofTopic] of Map.groupBy(found, topicOf)) {

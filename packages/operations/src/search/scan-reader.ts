@@ -1,6 +1,7 @@
 /** Reads the offset ranges of one search step from their leaders, and collects the records that match. */
+import { setImmediate } from "node:timers/promises";
 import { FilteredRecord } from "@vitrine/api";
-import type { ErrorName, Position } from "@vitrine/core";
+import type { ErrorName, NodeId, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
@@ -26,11 +27,13 @@ export interface SkippedOffset extends PartitionFailure {
 
 export interface Scan {
   readonly window: SearchWindow;
-  readonly range: OffsetRange;
+  range: OffsetRange;
   /** Numbers the scans of one partition within a step. */
   readonly index: number;
   /** The partition's share of the memory for matches in this step. */
   readonly shareBytes: number;
+  /** Matches beyond this size are dropped, and read again in the next window. */
+  readonly foundBytesMax: number;
   next: Position;
   bytes: number;
   skipped: number;
@@ -46,6 +49,12 @@ export interface Scan {
   readToMs: number | null;
   /** Where the next window begins because the matches did not fit; null: they did. */
   cutAt: number | null;
+}
+
+interface Source {
+  readonly topic: TopicInfo;
+  readonly leader: NodeId;
+  readonly signal: AbortSignal;
 }
 
 export class ScanReader {
@@ -88,51 +97,72 @@ export class ScanReader {
     return this.#engine.topicById(this.#plan.topic.topicId) ?? this.#plan.topic;
   }
 
-  /** One fetch from each leader. Returns the first retriable failure. */
+  /** Fetches from each leader, at least once. Returns the first retriable failure. */
   async round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
     const topic = this.topic;
     const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
     // A request names each partition once.
     const groups = Map.groupBy(scans, (scan) => `${leaderOf(scan)} ${scan.index}`);
     const failures = await Promise.all(
-      Array.from(groups.values(), async (group) => {
-        const leader = leaderOf(group[0]!);
-        const first = group[0]!.window.partition;
-        if (leader === -1) return { partition: first, error: "LEADER_NOT_AVAILABLE" as const };
-        const hasRanges = group.every(({ window }) => window.hasRanges);
-        const startMs = performance.now();
-        const outcome = await fetchFromLeader(this.#engine, {
-          topic,
-          leader,
-          positions: new Map(group.map(({ window, next }) => [window.partition, next])),
-          waitMs: 0,
-          bytes: FETCH_BYTES,
-          partitionBytes: hasRanges ? Math.max(...group.map(fetchBytesOf)) : partitionBytesOf(group),
-          recordsMax: Math.max(...group.map(({ next, range }) => range.until - next.offset)),
-          isolation: this.#plan.isolation,
-          readBatch: hasRanges ? this.#plan.readMatches : undefined,
-          signal,
-        });
-        if (!outcome.ok) return { partition: first, error: outcome.reason };
-        const wasSlow = performance.now() - startMs >= EMPTY_RESPONSE_MS_MAX;
-        const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
-        for (const scan of group) await this.#decode(scan, chunks.get(scan.window.partition)?.records ?? []);
-        // A successful response that advances no partition means that no records remain, as in a compacted gap. But a
-        // broker also responds like that when it has given up waiting for its disk, which only the delay shows.
-        const isAllRead = group.every(({ window, next }) => {
-          const chunk = chunks.get(window.partition);
-          return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
-        });
-        if (isAllRead && wasSlow) return { partition: first, error: "REQUEST_TIMED_OUT" as const };
-        const failures = group.flatMap((scan) => {
-          const { partition } = scan.window;
-          const error = this.#take(scan, chunks.get(partition), isAllRead);
-          return error === null ? [] : [{ partition, error }];
-        });
-        return failures[0] ?? null;
-      }),
+      Array.from(groups.values(), (group) => this.#read({ topic, leader: leaderOf(group[0]!), signal }, group)),
     );
     return failures.find((failure) => failure !== null) ?? null;
+  }
+
+  /**
+   * Sends each fetch before it filters the records of the previous one, so that the leader reads meanwhile. It returns
+   * if a scan does not continue where that fetch starts, as after an error or when its matches are cut.
+   */
+  async #read(source: Source, scans: readonly Scan[]): Promise<PartitionFailure | null> {
+    if (source.leader === -1) return { partition: scans[0]!.window.partition, error: "LEADER_NOT_AVAILABLE" };
+    for (let group = scans, response = this.#fetch(source, scans); ;) {
+      const { outcome, wasSlow } = await response;
+      const first = group[0]!.window.partition;
+      if (!outcome.ok) return { partition: first, error: outcome.reason };
+      const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
+      // A successful response that advances no partition means that no records remain, as in a compacted gap. But a
+      // broker also responds like that when it has given up waiting for its disk, which only the delay shows.
+      const isAllRead = group.every(({ window, next }) => {
+        const chunk = chunks.get(window.partition);
+        return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
+      });
+      if (isAllRead && wasSlow) return { partition: first, error: "REQUEST_TIMED_OUT" };
+      for (const scan of group)
+        scan.range = scan.window.extended(scan.range, chunks.get(scan.window.partition)?.next.offset ?? 0);
+      const expected = isAllRead || source.signal.aborted ? [] : scansAfter(group, chunks);
+      if (expected.length > 0) {
+        response = this.#fetch(source, expected);
+        // It may never be awaited.
+        response.catch(() => {});
+        // The engine sends it asynchronously.
+        await setImmediate();
+      }
+      for (const scan of group) await this.#decode(scan, chunks.get(scan.window.partition)?.records ?? []);
+      const failures = group.flatMap((scan) => {
+        const { partition } = scan.window;
+        const error = this.#take(scan, chunks.get(partition), isAllRead);
+        return error === null ? [] : [{ partition, error }];
+      });
+      if (failures.length > 0) return failures[0]!;
+      group = group.filter(isOpen);
+      if (group.length === 0 || !isSamePlace(group, expected)) return null;
+    }
+  }
+
+  async #fetch(source: Source, scans: readonly Scan[]) {
+    const hasRanges = scans.every(({ window }) => window.hasRanges);
+    const startMs = performance.now();
+    const outcome = await fetchFromLeader(this.#engine, {
+      ...source,
+      positions: new Map(scans.map(({ window, next }) => [window.partition, next])),
+      waitMs: 0,
+      bytes: FETCH_BYTES,
+      partitionBytes: hasRanges ? Math.max(...scans.map(fetchBytesOf)) : partitionBytesOf(scans),
+      recordsMax: Math.max(...scans.map(({ next, range }) => range.until - next.offset)),
+      isolation: this.#plan.isolation,
+      readBatch: hasRanges ? this.#plan.readMatches : undefined,
+    });
+    return { outcome, wasSlow: performance.now() - startMs >= EMPTY_RESPONSE_MS_MAX };
   }
 
   async #decode({ range, decoded }: Scan, records: readonly LogRecord[]): Promise<void> {
@@ -187,7 +217,7 @@ export class ScanReader {
     const isNewest = this.#plan.order === "newest";
     for (const record of records) {
       if (record.offset >= scan.range.until) break;
-      if (!isNewest && scan.foundBytes > scan.shareBytes) {
+      if (!isNewest && scan.foundBytes > scan.foundBytesMax) {
         scan.cutAt = record.offset;
         break;
       }
@@ -202,13 +232,29 @@ export class ScanReader {
       scan.found.push(record);
       scan.foundBytes += heldBytesOf(record);
     }
-    if (isNewest) dropOldest(scan, scan.shareBytes);
+    if (isNewest) dropOldest(scan, scan.foundBytesMax);
   }
 
   matches({ window, decoded }: Scan, record: LogRecord): boolean {
     if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
     return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
   }
+}
+
+/** Copies of the scans that will be open after these chunks. None if a chunk has an error. */
+function scansAfter(scans: readonly Scan[], chunks: ReadonlyMap<number, PartitionChunk>): Scan[] {
+  if (scans.some(({ window }) => chunks.get(window.partition)?.error !== "NONE")) return [];
+  return scans
+    .map((scan) => ({ ...scan, next: { offset: chunks.get(scan.window.partition)!.next.offset, epoch: -1 } }))
+    .filter(isOpen);
+}
+
+/** A subset is not enough: a response that another partition has filled would look like the end of the log. */
+function isSamePlace(scans: readonly Scan[], others: readonly Scan[]): boolean {
+  return (
+    scans.length === others.length &&
+    scans.every(({ window, next }, at) => window === others[at]!.window && next.offset === others[at]!.next.offset)
+  );
 }
 
 /** A range is usually one batch, and further batches would be read for nothing. */

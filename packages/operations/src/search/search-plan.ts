@@ -22,6 +22,11 @@ export interface SearchPlan {
   readonly readMatches?: (batch: Uint8Array) => LogRecord[];
   /** For a caller that keeps matches: each is a copy, and those that wait for the merge take about this much. */
   readonly heldBytesMax?: number;
+  /**
+   * How much a step with few matches reads from all partitions together, if that is more than 1 MiB of each. A step
+   * waits for its first response, and a batch that spans two steps may be read twice, so longer steps are faster.
+   */
+  readonly stepBytes?: number;
   /** Filters only the newest record in the time range per key. Requires the order "newest". */
   readonly isLatestByKey: boolean;
   readonly isolation: "committed" | "uncommitted";

@@ -12,7 +12,7 @@ export interface OffsetRange {
 
 export type SearchOrder = "newest" | "oldest";
 
-const WINDOW_BYTES = 1024 * 1024;
+const WINDOW_BYTES_MIN = 1024 * 1024;
 const RECORDS_FIRST = 1_000;
 const RECORDS_MIN = 10;
 const RECORDS_MAX = 500_000;
@@ -27,6 +27,7 @@ export class SearchWindow {
   readsKeys = false;
   readonly #order: SearchOrder;
   readonly #range: OffsetRange;
+  readonly #windowBytes: number;
   /** The offsets that have not been scanned. */
   #left: OffsetRange;
   #records = RECORDS_FIRST;
@@ -38,7 +39,8 @@ export class SearchWindow {
   #matches = 0;
   #bytesPerOffset: number | null = null;
 
-  constructor(partition: number, range: OffsetRange, order: SearchOrder) {
+  constructor(partition: number, range: OffsetRange, order: SearchOrder, windowBytes: number) {
+    this.#windowBytes = Math.max(WINDOW_BYTES_MIN, windowBytes);
     this.partition = partition;
     this.#order = order;
     this.#range = range;
@@ -133,6 +135,15 @@ export class SearchWindow {
   }
 
   /**
+   * Extends a range to `fetchedUntil`, the end of a batch, which the next window would otherwise fetch again. The first
+   * window stays short, because it is often the only one that a page needs.
+   */
+  extended(range: OffsetRange, fetchedUntil: number): OffsetRange {
+    if (this.#order === "newest" || this.hasRanges || this.#bytesPerOffset === null) return range;
+    return { from: range.from, until: Math.min(this.#left.until, Math.max(range.until, fetchedUntil)) };
+  }
+
+  /**
    * Marks a range as scanned and sizes the next window. `bytes` is the size of its records, and `fill` the size of its
    * matches relative to the window's target. Matches beyond `cutAt` did not fit and are read again.
    */
@@ -146,7 +157,7 @@ export class SearchWindow {
     this.#readOffsets += taken.until - taken.from;
     this.#matches += matches;
     this.#bytesPerOffset = bytes / Math.max(1, until - from);
-    const bySize = (until - from) / Math.max(bytes / WINDOW_BYTES, fill);
+    const bySize = (until - from) / Math.max(bytes / this.#windowBytes, fill);
     const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
     this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));
     this.#skipGap();

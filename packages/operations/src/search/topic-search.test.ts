@@ -1,8 +1,10 @@
 /** Seeded searches on a real broker, compared with filtering and sorting a list of the records. */
 import { type FilteredRecord, parseRecordFilter } from "@vitrine/api";
 import { Admin, Producer } from "@vitrine/kafka-client";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { hashOfKey } from "@vitrine/protocol";
-import { afterAll, expect, test } from "vitest";
+import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../../connect/test/one-broker.ts";
 import { createUnevenLogs, type ModelRecord, seededDraws } from "../../../connect/test/uneven-logs.ts";
 import { type SearchPlan, UNFILTERED } from "./search-plan.ts";
@@ -153,4 +155,55 @@ test("the latest record of a key is its newest in any partition, also if timesta
   const terms = { topic: node.engine.topic("moved")!, ranges, order: "newest", isLatestByKey: true } as const;
   const { found } = await search({ ...UNFILTERED, ...terms, isolation: "committed", limit: Infinity });
   expect(found.toSorted()).toEqual(expected.toSorted());
+});
+
+test("fetching ahead loses and repeats nothing when fetches fail, steps are aborted or matches are cut", async () => {
+  const draws = seededDraws(5);
+  const { engine } = node;
+  await new Admin(engine).createTopic({ name: "long", partitions: 2, replicationFactor: 1, configs: {} });
+  const producer = new Producer(engine, {});
+  const ends = [0, 0];
+  let batchCount = 0;
+  for (; Math.min(...ends) < 5_000; batchCount++) {
+    const [partition, length] = [batchCount % 2, draws.between(100, 700)];
+    await Promise.all(Array.from({ length }, () => producer.produce({ topic: "long", partition, value: "1" })));
+    ends[partition]! += length;
+  }
+  const call = engine.call.bind(engine);
+  onTestFinished(() => void Object.assign(engine, { call }));
+  let [fetches, failAt, abortAt] = [0, -1, -1];
+  let aborting = new AbortController();
+  const oneBatchAtATime: (...args: Parameters<Engine["call"]>) => unknown = (apiKey, body, options) => {
+    if (apiKey !== ApiKey.Fetch) return call(apiKey, body, options);
+    if (++fetches === abortAt) aborting.abort();
+    if (fetches === failAt) return Promise.resolve({ ok: false, reason: "timeout" });
+    return call(ApiKey.Fetch, { ...(body as FetchRequest), maxBytes: 1 }, options);
+  };
+  Object.assign(engine, { call: oneBatchAtATime });
+  const ranges = new Map(ends.map((until, partition) => [partition, { from: 0, until }]));
+  for (let round = 0; round < 13; round++) {
+    const [order, every] = [round % 3 === 2 ? "newest" : "oldest", draws.pick([1, 2, 50])] as const;
+    [fetches, failAt, abortAt] = round === 0 ? [0, -1, -1] : [0, draws.between(1, 20), draws.between(1, 20)];
+    const running = new TopicSearch(engine, {
+      ...UNFILTERED,
+      topic: engine.topic("long")!,
+      ranges,
+      order,
+      isolation: "committed",
+      limit: Infinity,
+      allows: ({ offset }) => offset % every === 0,
+      ...(round % 2 === 1 && { heldBytesMax: draws.between(1, 400_000) }),
+    });
+    const found: number[][] = [[], []];
+    while (!running.isDone) {
+      aborting = new AbortController();
+      const step = await running.step(aborting.signal);
+      if (step.kind === "failed") throw new Error(step.error);
+      for (const { partition, record } of step.records) found[partition]!.push(record.offset);
+    }
+    const expected = ends.map((end) => Array.from({ length: Math.ceil(end / every) }, (_, at) => at * every));
+    expect(found, `round ${round}`).toEqual(order === "oldest" ? expected : expected.map((one) => one.toReversed()));
+    // Only the first window of each partition ends inside a batch.
+    if (round === 0) expect(fetches).toBeLessThanOrEqual(batchCount + ends.length);
+  }
 });

@@ -10,7 +10,7 @@ import { KeyOwners, NewestKeys } from "./newest-keys.ts";
 import { isOpen, PARTITION_BYTES_MIN, type Scan, ScanReader, type SkippedOffset } from "./scan-reader.ts";
 import type { SearchPlan } from "./search-plan.ts";
 import { SearchWindow } from "./search-window.ts";
-import { type FoundRecord, TimeMerge } from "./time-merge.ts";
+import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 /**
  * Matches that wait for the merge, shared by the unfinished partitions. A partition may exceed its share by one window.
@@ -20,6 +20,8 @@ const HELD_BYTES = 128 * 1024 * 1024;
 /** The part of its share that a window aims to fill. A partition is read again when that much is free. */
 const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
+/** While there is room, a window that was extended to the end of a large batch may hold this much. */
+const EXTENDED_HELD_BYTES_MAX = 3.5 * 1024 * 1024;
 /** How long to wait for an unresponsive leader. */
 const RETRY_TIMEOUT_MS = 10_000;
 const BACKOFF_MS = 100;
@@ -76,7 +78,8 @@ export class TopicSearch {
       this.#survey = new TopicSearch(engine, unfiltered, { isSurvey: true });
     }
     this.#merge = new TimeMerge(plan.ranges.keys(), plan.order);
-    this.#windows = Array.from(plan.ranges, ([partition, range]) => new SearchWindow(partition, range, plan.order));
+    const windowBytes = (plan.stepBytes ?? 0) / plan.ranges.size;
+    this.#windows = Array.from(plan.ranges, ([at, range]) => new SearchWindow(at, range, plan.order, windowBytes));
     for (const window of this.#windows) {
       const runs = plan.selectedOffsets?.get(window.partition);
       if (runs === undefined) continue;
@@ -153,7 +156,8 @@ export class TopicSearch {
     const backoff = new Backoff({ timeoutMs: RETRY_TIMEOUT_MS, backoffMs: BACKOFF_MS, wakeOn: this.#engine });
     const unknown = await this.#findKeyRanges(signal, backoff);
     if (unknown !== null) return { kind: "failed", ...unknown };
-    const shareBytes = this.#share();
+    const shareBytes = Math.min(PARTITION_HELD_BYTES_MAX, this.#share());
+    const foundBytesMax = this.#plan.order === "oldest" ? Math.min(EXTENDED_HELD_BYTES_MAX, this.#share()) : shareBytes;
     const refillBelowBytes = shareBytes * (1 - WINDOW_FILL);
     const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
     const planned = withRoom.flatMap((window) =>
@@ -162,6 +166,7 @@ export class TopicSearch {
         range,
         index,
         shareBytes,
+        foundBytesMax,
         next: { offset: range.from, epoch: -1 },
         bytes: 0,
         skipped: 0,
@@ -210,7 +215,7 @@ export class TopicSearch {
     const { heldBytesMax = HELD_BYTES } = this.#plan;
     const freeBytes = finished.reduce((bytes, { partition }) => bytes - this.#merge.heldBytes(partition), heldBytesMax);
     const shareBytes = freeBytes / Math.max(1, this.#windows.length - finished.length);
-    return Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, shareBytes));
+    return Math.max(PARTITION_BYTES_MIN, shareBytes);
   }
 
   /** Queries the key index. A response covers a limited range and may be empty; the next step continues from there. */
@@ -257,8 +262,8 @@ export class TopicSearch {
                 this.#reader.matches(scan, record),
             );
       // With a single partition, matches never wait in the merge. They need a copy only if the caller holds them.
-      const isHeld = this.#windows.length > 1 || this.#plan.heldBytesMax !== undefined;
-      this.#merge.add(partition, isHeld ? matches.map(detached) : matches, readToMs);
+      const needsCopy = this.#plan.heldBytesMax !== undefined || (this.#windows.length > 1 && retainsMore(matches));
+      this.#merge.add(partition, needsCopy ? matches.map(detached) : matches, readToMs);
       if (cutAt !== null || scan.deleted !== null || this.#merge.heldBytes(partition) > shareBytes) return;
     }
   }
@@ -272,6 +277,19 @@ export class TopicSearch {
     if (isNewest && cutAt !== null) return;
     this.#deleted += deleted.count + window.skipDeleted(deleted.logStart);
   }
+}
+
+/** Whether the records keep much more memory alive than their own, which is so unless they fill their responses. */
+function retainsMore(records: readonly LogRecord[]): boolean {
+  let spareBytes = 0;
+  let last: ArrayBufferLike | null = null;
+  for (const record of records) {
+    const buffer = (record.value ?? record.key)?.buffer;
+    if (buffer === undefined) return true;
+    spareBytes += heldBytesOf(record) - (buffer === last ? 0 : buffer.byteLength);
+    last = buffer;
+  }
+  return spareBytes < 0;
 }
 
 /** A copy, because a record's bytes are views that keep its whole fetch response in memory. */

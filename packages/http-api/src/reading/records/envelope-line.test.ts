@@ -1,6 +1,16 @@
+import { isUtf8 } from "node:buffer";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { logRecord } from "../../../test/log-records.ts";
-import { envelopeLine } from "./envelope-line.ts";
+import type { DecodedRecord } from "../../schemas/decoded-records.ts";
+import { putEnvelopeLine } from "./envelope-line.ts";
+import { JsonBytes } from "./json-bytes.ts";
+
+function envelopeLine(record: DecodedRecord, partition: number | null): string {
+  const to = new JsonBytes(0);
+  putEnvelopeLine(to, record, partition);
+  return to.toString();
+}
 
 const BINARY = Uint8Array.of(0xff);
 
@@ -43,4 +53,28 @@ test.each(["null", " 1", "1 ", "[\n1]", "[\r1]", "", "text"])(
 test("a decoded key replaces the stored one, on the same line", () => {
   const record = { ...logRecord({ key: BINARY }), decodedKey: { json: "[\r\n1]" } };
   expect(envelopeLine(record, null)).toBe('{"timestamp":9,"key":[  1],"value":1}\n');
+});
+
+test("any key and value are written as JSON.stringify writes them, or as the value's own JSON", () => {
+  const anyText = fc.oneof(fc.json(), fc.string({ unit: "binary" }), fc.stringMatching(/^[ \n\r"\\a1]{0,70}$/));
+  const anyBytes = fc.oneof(
+    anyText.map((text) => Buffer.from(`###${text}`).subarray(3)),
+    fc.uint8Array().map((bytes) => Buffer.from(bytes)),
+  );
+  const member = (name: string, bytes: Buffer, textName: string) =>
+    isUtf8(bytes) ? `"${textName}":${JSON.stringify(String(bytes))}` : `"${name}_b64":"${bytes.toBase64()}"`;
+  const isInline = (text: string) => {
+    try {
+      return JSON.parse(text) !== null && !/^\s|[\n\r]|\s$/.test(text);
+    } catch {
+      return false;
+    }
+  };
+  const property = fc.property(anyBytes, anyBytes, fc.maxSafeInteger(), (key, value, timestampMs) => {
+    const last =
+      isUtf8(value) && isInline(String(value)) ? `"value":${String(value)}` : member("value", value, "value_text");
+    const expected = `{"timestamp":${timestampMs},${member("key", key, "key")},${last}}\n`;
+    expect(envelopeLine(logRecord({ key, value, timestampMs }), null)).toBe(expected);
+  });
+  fc.assert(property, { numRuns: 1_000, seed: 1 });
 });

@@ -34,6 +34,9 @@ const GROUP = 10 ** GROUP_DIGITS;
 /** The maximum length of a safe integer, including its sign. */
 const INTEGER_BYTES_MAX = 17;
 
+/** Below this length, a loop over the bytes costs less than a call into Node or a new view. */
+const SHORT_BYTES = 32;
+
 /** The digit pairs 00 to 99. */
 const PAIRS = Uint16Array.from({ length: 100 }, (_, number) => {
   const [tens, ones] = [Math.floor(number / 10), number % 10];
@@ -81,8 +84,16 @@ export class JsonBytes {
 
   /** Writes text without escaping. */
   text(text: string): void {
+    if (text.length < 2 * SHORT_BYTES && this.#ascii(text)) return;
     this.#reserve(Buffer.byteLength(text));
     this.#at += this.#bytes.write(text, this.#at);
+  }
+
+  /** Writes bytes without escaping. */
+  copy(bytes: Uint8Array): void {
+    this.#reserve(bytes.length);
+    this.#bytes.set(bytes, this.#at);
+    this.#at += bytes.length;
   }
 
   /** `value` must be a safe integer. */
@@ -121,23 +132,35 @@ export class JsonBytes {
   }
 
   #json(value: Uint8Array): "json" | "inexact-json" {
-    this.#reserve(value.length);
     const start = this.#at;
-    this.#bytes.set(value, start);
-    this.#at += value.length;
+    this.copy(value);
     if (isExactInline(value)) return "json";
     // Line breaks occur only between tokens, where a space is equivalent.
     for (let i = start; i < this.#at; i++) if (this.#bytes[i] === LF || this.#bytes[i] === CR) this.#bytes[i] = SPACE;
     return "inexact-json";
   }
 
+  /** Writes the text if it is ASCII. Otherwise returns false. */
+  #ascii(text: string): boolean {
+    const { length } = text;
+    this.#reserve(length);
+    const [bytes, at] = [this.#bytes, this.#at];
+    for (let i = 0; i < length; i++) {
+      const code = text.charCodeAt(i);
+      if (code >= 0x80) return false;
+      bytes[at + i] = code;
+    }
+    this.#at = at + length;
+    return true;
+  }
+
   /** Writes the value in quotes if it is ASCII that needs no escaping. Otherwise returns false. */
   #plain(value: Uint8Array): boolean {
     const { length } = value;
     this.#reserve(length + 2);
-    if (this.#from?.buffer !== value.buffer) this.#from = new DataView(value.buffer);
+    if (length >= SHORT_BYTES && this.#from?.buffer !== value.buffer) this.#from = new DataView(value.buffer);
     const at = this.#at;
-    if (!copyPlain(this.#from, value.byteOffset, length, this.#view, at + 1)) return false;
+    if (!copyPlain(value, length >= SHORT_BYTES ? this.#from : null, this.#view, at + 1)) return false;
     this.#bytes[at] = QUOTE;
     this.#bytes[at + 1 + length] = QUOTE;
     this.#at = at + length + 2;
@@ -173,11 +196,16 @@ export class JsonBytes {
   }
 }
 
-/** Copies four bytes at a time. Returns false at the first byte that needs escaping or is not ASCII. */
-function copyPlain(from: DataView, start: number, length: number, to: DataView, at: number): boolean {
+/**
+ * Returns false at the first byte that needs escaping or is not ASCII. With a view of the value's buffer, it copies
+ * four bytes at a time.
+ */
+function copyPlain(value: Uint8Array, from: DataView | null, to: DataView, at: number): boolean {
+  const { length } = value;
+  const [start, wordBytes] = from === null ? [0, 0] : [value.byteOffset, length - (length % 4)];
   let i = 0;
-  for (; i + 4 <= length; i += 4) {
-    const four = from.getInt32(start + i, true);
+  for (; i < wordBytes; i += 4) {
+    const four = from!.getInt32(start + i, true);
     // Sets a high bit if any byte is a control character, a quote, a backslash or non-ASCII.
     const marks =
       (four - 0x2020_2020) | ((four ^ 0x2222_2222) - 0x0101_0101) | ((four ^ 0x5c5c_5c5c) - 0x0101_0101) | four;
@@ -185,7 +213,7 @@ function copyPlain(from: DataView, start: number, length: number, to: DataView, 
     to.setInt32(at + i, four, true);
   }
   for (; i < length; i++) {
-    const byte = from.getUint8(start + i);
+    const byte = value[i]!;
     if (byte < SPACE || byte >= 0x80 || byte === QUOTE || byte === BACKSLASH) return false;
     to.setUint8(at + i, byte);
   }

@@ -53,6 +53,7 @@ const READ = {
   key: pieceOf(',"key":'),
   keyBase64: pieceOf(',"key_b64":"'),
   keyPrefix: "key",
+  noHeaders: pieceOf(',"headers":[]'),
   value: pieceOf(',"value":'),
   tombstone: pieceOf(',"value":null,"tombstone":true}'),
   encodings: {
@@ -93,7 +94,8 @@ function putReadRecord(to: JsonBytes, record: DecodedRecord, partition: number, 
   putKey(to, record.key, READ);
   putDecodedKey(to, record, READ);
   putVersion(to, record);
-  to.text(`,"headers":${headersJson(record.headers)}`);
+  if (record.headers.length === 0) to.raw(READ.noHeaders);
+  else to.text(`,"headers":${headersJson(record.headers)}`);
   if (record.value === null) return to.raw(READ.tombstone);
   to.raw(READ.value);
   putValue(to, record, record.value, { format, names: READ });
