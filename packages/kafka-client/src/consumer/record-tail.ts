@@ -5,6 +5,7 @@
  */
 import type { NodeId, Position, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { RecordBytes } from "@vitrine/protocol";
 import { sleep } from "../backoff.ts";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { untilMetadata } from "../metadata/metadata-wait.ts";
@@ -15,7 +16,7 @@ import { earlierPositions, startPositions, type TailStart } from "../read/start-
 import { hiddenTopic } from "../metadata/authorization.ts";
 import { awaitPartitions, findTopic, noPartition, refreshTopic } from "../metadata/topic-lookup.ts";
 import { Consumer } from "./consumer.ts";
-import type { Isolation } from "./options.ts";
+import type { ConsumerOptions, Isolation } from "./options.ts";
 import { outsideLog } from "./state/consumer-state.ts";
 import type { ConsumerBatch } from "./state/types.ts";
 
@@ -39,12 +40,12 @@ export interface TailOptions {
   readonly resetsPastEnd?: boolean;
 }
 
-export type TailEvent =
+export type TailEvent<Bytes = Uint8Array> =
   | {
       readonly type: "records";
       readonly partition: number;
       /** Never empty, ascending. */
-      readonly records: readonly LogRecord[];
+      readonly records: readonly LogRecord<Bytes>[];
       /** The position before the batch, if its source provides it. */
       readonly start?: Position;
       /** The position after the last record. */
@@ -102,7 +103,7 @@ export function recreationGaps(topic: TopicInfo, start: TailStart, positions: Re
 }
 
 /** A batch as records or as a gap, for a reader of the topic with this id. */
-export function eventOf(batch: ConsumerBatch, topicId: Uuid): TailEvent {
+export function eventOf<Bytes>(batch: ConsumerBatch<Bytes>, topicId: Uuid): TailEvent<Bytes> {
   const { partition, records, reset, log, leader } = batch;
   const next = local(batch.next, topicId);
   if (reset !== null) {
@@ -117,13 +118,13 @@ function local(position: Position, topicId: Uuid): Position {
   return position.topic === topicId ? { offset: position.offset, epoch: position.epoch } : position;
 }
 
-export class RecordTail {
+export class RecordTail<Bytes extends RecordBytes = Uint8Array> {
   readonly #context: TailContext;
   readonly #options: Omit<TailOptions, "start">;
-  readonly #consumer: Consumer;
+  readonly #consumer: Consumer<Bytes>;
   #topic: TopicInfo;
   /** Events that come before the consumer's next batch. */
-  #events: TailEvent[] = [];
+  #events: TailEvent<Bytes>[] = [];
   /** A cursor's positions in an earlier topic. They stay until their gap is taken, so a reconnect reports it too. */
   #earlier = new Map<number, Position>();
   #isCaughtUp = false;
@@ -135,7 +136,11 @@ export class RecordTail {
   readonly #wakeUp = () => this.#consumer.wakeUp();
 
   /** Call `seek` first. Unlike a tail from `openRecordTail`, it does not close with its context. */
-  constructor(context: TailContext, options: Omit<TailOptions, "start">, topic: TopicInfo) {
+  constructor(
+    context: TailContext,
+    options: Omit<TailOptions, "start"> & Pick<ConsumerOptions<Bytes>, "readBatch">,
+    topic: TopicInfo,
+  ) {
     this.#context = context;
     this.#options = options;
     this.#topic = topic;
@@ -145,6 +150,7 @@ export class RecordTail {
       fetchMaxWaitMs: FETCH_WAIT_MS,
       prefetchBytes: options.prefetchBytes ?? 1,
       takesEchoes: true,
+      ...(options.readBatch !== undefined && { readBatch: options.readBatch }),
       ...(options.fetchBytes !== undefined && { fetchMaxBytes: options.fetchBytes }),
     });
   }
@@ -190,7 +196,7 @@ export class RecordTail {
   }
 
   /** The next event if one is available now, else null. */
-  poll(): TailEvent | null {
+  poll(): TailEvent<Bytes> | null {
     if (this.#isClosed) return null;
     // A reader that collects records for a while gets them together, so the end is checked again.
     if (this.#options.prefetchBytes !== undefined && this.#events[0]?.type === "caught-up") {
@@ -206,7 +212,7 @@ export class RecordTail {
   }
 
   /** The next event; null when the tail is closed or interrupted, or the signal fires. One call at a time. */
-  async next(signal?: AbortSignal): Promise<TailEvent | null> {
+  async next(signal?: AbortSignal): Promise<TailEvent<Bytes> | null> {
     this.#isInterrupted = false;
     for (;;) {
       const event = this.poll();
@@ -255,7 +261,7 @@ export class RecordTail {
   }
 
   /** Queues the event for a batch, and `caught-up` if the end has been reached. */
-  #add(batch: ConsumerBatch | undefined): void {
+  #add(batch: ConsumerBatch<Bytes> | undefined): void {
     if (batch !== undefined) this.#events.push(this.#eventOf(batch));
     if (batch?.reset === null) this.#isCaughtUp = false;
     if (batch?.reset) this.#ends = null;
@@ -298,7 +304,7 @@ export class RecordTail {
     }
   }
 
-  #eventOf(batch: ConsumerBatch): TailEvent {
+  #eventOf(batch: ConsumerBatch<Bytes>): TailEvent<Bytes> {
     const { reset, log } = batch;
     if (reset?.reason === "topic_recreated") this.#isCaughtUp = false;
     // Without an epoch, the position was never in the log: the reader requested an offset that does not exist yet.

@@ -3,9 +3,10 @@ import { rejectRequest } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, pauseOutlastsTombstones, RecordTail } from "@vitrine/kafka-client";
 import { heldBytesOf } from "@vitrine/operations";
+import { readBinaryStringRecords } from "@vitrine/protocol";
 import { takeTurn } from "../../http/take-turn.ts";
 import { boundsOf } from "../shared-tail/key-history.ts";
-import { isSelected, type KeySet } from "../shared-tail/state/key-index.ts";
+import { hasKey, type KeySet } from "../shared-tail/state/key-index.ts";
 import type { Positions } from "../reader/reader-state.ts";
 import { type Entry, type LatestForm, LatestTable } from "./latest-table.ts";
 
@@ -34,8 +35,8 @@ export interface ReaderHost {
  * the broker reads ahead only for responses of at least 256 KiB.
  */
 const FETCH_BYTES = 384 * 1024;
-/** Bounds both the responses that a table retains, and the records that it has not yet encoded. */
-const HELD_BYTES_MAX = 8 * 1024 * 1024;
+/** The limits are checked whenever this much has been read. */
+const CHECK_INTERVAL_BYTES = 8 * 1024 * 1024;
 const KEYS_PER_TURN = 250;
 const STALL_MS = 10_000;
 
@@ -57,7 +58,7 @@ export class LatestReader {
   }
 
   get sizeBytes(): number {
-    return this.#table.sizeBytes;
+    return this.#table.sizeBytes + this.#table.addedBytes;
   }
 
   get isTooLarge(): boolean {
@@ -87,7 +88,11 @@ export class LatestReader {
     const isolation = "committed";
     const { earliest, latest } = await boundsOf(engine, { topic, partitions, isolation });
     const options = { topic: topic.name, partitions, isolation, fetchBytes: FETCH_BYTES, resetsPastEnd: true } as const;
-    const tail = new RecordTail({ engine, closing: this.#host.closing }, options, topic);
+    const tail = new RecordTail(
+      { engine, closing: this.#host.closing },
+      { ...options, readBatch: readBinaryStringRecords },
+      topic,
+    );
     try {
       const retained = [...this.#positions].filter(([at, { offset }]) => offset >= earliest.get(at)!.offset);
       await tail.seek({ from: "cursor", positions: new Map([...earliest, ...retained]), otherwise: "earliest" });
@@ -102,11 +107,11 @@ export class LatestReader {
     return { records: await inTurns(this.#table.snapshot(earliest, hidden)), hidden, positions: this.#positions };
   }
 
-  async #readUpTo(tail: RecordTail, ends: Positions): Promise<void> {
+  async #readUpTo(tail: RecordTail<string>, ends: Positions): Promise<void> {
     const { topic, keys } = this.#query;
     const { closing, limits } = this.#host;
     const stalled = AbortSignal.timeout(limits.roundMs + STALL_MS);
-    for (let heldBytes = 0; !this.#isTooLarge; await takeTurn()) {
+    for (let readBytes = 0; !this.#isTooLarge; await takeTurn()) {
       const event = closing.aborted ? null : await tail.next(stalled);
       if (event === null) rejectLoading(`a leader of ${topic.name} did not respond, or the server is stopping`);
       if (event.type === "error") fail(event.failure);
@@ -119,7 +124,7 @@ export class LatestReader {
       if (event.type === "caught-up") return;
       this.#table.add(
         event.partition,
-        event.records.filter((record) => isSelected(keys, record)),
+        keys === null ? event.records : event.records.filter(({ key }) => key !== null && hasKey(keys, key)),
       );
       const left = ends
         .entries()
@@ -127,22 +132,32 @@ export class LatestReader {
       if (left === 0) return;
       if (performance.now() - this.#roundStartMs >= limits.roundMs)
         rejectLoading(`${left} offsets of ${topic.name} remain to be read`);
-      for (const record of event.records) heldBytes += heldBytesOf(record);
-      if (heldBytes < HELD_BYTES_MAX) continue;
-      heldBytes = 0;
-      // A record keeps its whole response in memory until it is encoded or copied. Encoding costs several times as
-      // much, and is wasted if the key is written again. So it waits while the log repeats a small set of keys.
-      const roomBytes = Math.min(HELD_BYTES_MAX, limits.tableBytes - this.sizeBytes);
-      if (this.#table.addedBytes() < roomBytes) await inTurns(this.#table.detach());
-      else await this.#encode();
+      for (const record of event.records) readBytes += heldBytesOf(record);
+      if (readBytes < CHECK_INTERVAL_BYTES) continue;
+      readBytes = 0;
+      // Encoding is wasted if the key is written again, so it waits for the end of the round while there is room.
+      if (this.sizeBytes > limits.tableBytes) await this.#encode();
+      else this.#host.makeRoom();
     }
   }
 
   async #encode(): Promise<void> {
-    await inTurns(this.#table.encode());
-    this.#isTooLarge ||= this.sizeBytes > this.#host.limits.tableBytes;
+    await inTurns(this.#encodeWithinLimits());
+    this.#isTooLarge ||= this.#table.sizeBytes > this.#host.limits.tableBytes;
     if (this.#isTooLarge) this.#clear();
     else this.#host.makeRoom();
+  }
+
+  /** A record's JSON can have six times its size, so the limits are checked as the table grows. */
+  *#encodeWithinLimits(): Generator<void, void> {
+    const table = this.#table;
+    let checkedBytes = table.sizeBytes;
+    for (const work = table.encode(); work.next().done !== true; yield) {
+      if (table.sizeBytes < checkedBytes + CHECK_INTERVAL_BYTES) continue;
+      checkedBytes = table.sizeBytes;
+      if (checkedBytes > this.#host.limits.tableBytes) return;
+      this.#host.makeRoom();
+    }
   }
 
   #clear(): void {

@@ -150,6 +150,15 @@ test("a round notices after 8 MiB that its table is too large (LV5)", async () =
   expect(engine.count(ApiKey.Fetch)).toBe(6);
 });
 
+test.each([
+  ["its own limit", { tableBytes: 8 * 2 ** 20 }, "/problems/state-too-large"],
+  ["the total limit", { totalBytes: 8 * 2 ** 20 }, "/problems/too-many-states"],
+])("a table that exceeds %s only as JSON is rejected (LV5)", async (_name, limits, type) => {
+  const { engine, read } = start(limits);
+  for (const key of "defg") append(engine, [{ key, value: Buffer.alloc(2 ** 20, 2) }]);
+  expect(await rejectionOf(read())).toMatchObject({ type });
+});
+
 test("at the total limit, the oldest idle table makes room (LV5)", async () => {
   const { resumesAt } = start({ totalBytes: 2 * (READER_BYTES + TABLE_BYTES) });
   const offsets = [];

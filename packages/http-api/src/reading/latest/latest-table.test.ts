@@ -1,13 +1,19 @@
 import { seededRandom } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
 import { heldBytesOf } from "@vitrine/operations";
+import { binaryStringOf } from "@vitrine/protocol";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { logRecord, positionsAt } from "../../../test/log-records.ts";
+import { logRecord, positionsAt, type RecordSpec } from "../../../test/log-records.ts";
 import { readRecord } from "../records/record-json.ts";
 import { LatestTable } from "./latest-table.ts";
 
 const FORM = { topic: { topicId: "abcdefgh" } };
+
+function fetched(spec: RecordSpec): LogRecord<string> {
+  const { key, value, ...rest } = logRecord(spec);
+  return { ...rest, key: key && binaryStringOf(key), value: value && binaryStringOf(value) };
+}
 
 function finish<Result>(work: Generator<void, Result>): Result {
   for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value;
@@ -18,34 +24,32 @@ test("LV7: keys are in the order of a Map that has followed the partition", () =
   for (let offset = 0; offset < 2_000; offset++) {
     const key = `k${random.nextUint32() % 8}`;
     const value = random.nextUint32() % 4 === 0 ? null : Buffer.from("1");
-    table.add(0, [{ offset, timestampMs: offset, key: Buffer.from(key), value, headers: [] } as unknown as LogRecord]);
+    table.add(0, [fetched({ offset, timestampMs: offset, key, value })]);
     if (value === null) followed.delete(key);
     else followed.add(key);
-    if (random.nextUint32() % 5 === 0) finish(table.detach());
+    if (random.nextUint32() % 5 === 0) table.encode().next();
     if (random.nextUint32() % 15 > 0) continue;
     finish(table.encode());
     expect(finish(table.snapshot(new Map())).map((record) => record.key)).toEqual([...followed]);
   }
 });
 
-test("detached records no longer depend on their response, and replaced ones are not counted", () => {
-  const response = Buffer.from("a1b2a3c4");
-  const records = [0, 1, 2, 3].map((offset) => ({
-    ...logRecord({ offset, key: null, value: null }),
-    key: response.subarray(2 * offset, 2 * offset + 1),
-    value: response.subarray(2 * offset + 1, 2 * offset + 2),
-  }));
+test("added records do not depend on their response, and replaced ones are not counted", () => {
+  const response = Buffer.from("1234");
+  const records = ["a", "b", "a", "é"].map((key, offset) =>
+    fetched({ offset, key, value: `"ü${offset}"`, headers: { h: response.subarray(offset, offset + 1) } }),
+  );
   const table = new LatestTable(FORM);
   table.add(4, records.slice(0, 3));
   table.add(7, records.slice(3));
-  expect(table.addedBytes()).toBe(3 * heldBytesOf(records[0]!));
-  finish(table.detach());
+  expect(table.addedBytes).toBe(records.slice(1).reduce((sum, record) => sum + heldBytesOf(record), 0));
   response.fill("0");
   finish(table.encode());
+  expect(table.addedBytes).toBe(0);
   expect(finish(table.snapshot(new Map())).map(({ json }) => JSON.parse(json))).toMatchObject([
-    { partition: 4, key: "a", value: 3 },
-    { partition: 4, key: "b", value: 2 },
-    { partition: 7, key: "c", value: 4 },
+    { partition: 4, key: "a", value: "ü2", headers: [["h", "3"]] },
+    { partition: 4, key: "b", value: "ü1", headers: [["h", "2"]] },
+    { partition: 7, key: "é", value: "ü3", headers: [["h", "4"]] },
   ]);
 });
 
@@ -61,7 +65,7 @@ test("a key's newest retained record wins, then the lowest partition, and all ar
     const table = new LatestTable(FORM);
     const log = writes.map((write, offset) => ({ ...write, offset }));
     for (const write of log) {
-      table.add(write.partition, [logRecord(write)]);
+      table.add(write.partition, [fetched(write)]);
       if (write.isEncoded) finish(table.encode());
     }
     finish(table.encode());

@@ -26,6 +26,13 @@ export interface Entry extends LatestRecord {
   readonly timestampMs: number;
 }
 
+/** Describes its record, because reading one that was added long ago misses the processor's cache several times. */
+interface Added {
+  record: LogRecord<string>;
+  sizeBytes: number;
+  isDeleted: boolean;
+}
+
 /** A tombstone's `json`. It is kept because it may hide a record of another partition. */
 const DELETED = "";
 /** The approximate heap size of an entry, without its strings. */
@@ -35,12 +42,14 @@ const HIDDEN_TOMBSTONES_MAX = 1_000;
 export class LatestTable {
   /** Of the encoded records. */
   sizeBytes = 0;
+  /** Of the added records that no later one has replaced. */
+  addedBytes = 0;
   /** Since when a tombstone has hidden another partition's value, which returns if the tombstone is purged. */
   hidingSinceMs: number | null = null;
   /** By key, with one entry for each partition that has it. */
   readonly #entries = new Map<string, readonly Entry[]>();
-  /** By partition and key. Most are replaced before they are encoded, but they retain their fetch responses. */
-  readonly #added = new Map<number, Map<string, LogRecord>>();
+  /** By partition and key. Most are replaced before they are encoded, which costs several times as much as adding. */
+  readonly #added = new Map<number, Map<string, Added>>();
   /** The added keys that were deleted and then written again. They move to the end, as in a Map (LV7). */
   readonly #recreated = new Set<string>();
   readonly #form: LatestForm;
@@ -49,49 +58,39 @@ export class LatestTable {
     this.#form = form;
   }
 
-  /** Takes each partition's records in offset order. */
-  add(partition: number, records: readonly LogRecord[]): void {
-    const added = this.#added.get(partition) ?? new Map<string, LogRecord>();
-    this.#added.set(partition, added);
+  /** Takes each partition's records in offset order. They are binary strings, which do not retain a fetch response. */
+  add(partition: number, records: readonly LogRecord<string>[]): void {
+    const added = this.#added.getOrInsertComputed(partition, () => new Map());
     for (const record of records) {
-      const key = keyTextOf(record);
+      const { key } = record;
       if (key === null) continue;
-      const previous = added.get(key);
-      if (previous?.value === null) {
+      let slot = added.get(key);
+      if (slot === undefined) added.set(key, (slot = { record, sizeBytes: 0, isDeleted: false }));
+      else if (slot.isDeleted) {
         added.delete(key);
+        added.set(key, slot);
         this.#recreated.add(key);
       }
-      added.set(key, record);
+      const sizeBytes = heldBytesOf(record);
+      this.addedBytes += sizeBytes - slot.sizeBytes;
+      slot.record = record.headers.length === 0 ? record : withCopiedHeaders(record);
+      slot.sizeBytes = sizeBytes;
+      slot.isDeleted = record.value === null;
     }
   }
 
-  /** The size of the added records that no later one has replaced. */
-  addedBytes(): number {
-    let bytes = 0;
-    for (const added of this.#added.values()) for (const record of added.values()) bytes += heldBytesOf(record);
-    return bytes;
-  }
-
-  /** Copies the added records out of their fetch responses, so that those can be freed. */
-  *detach(): Generator<void, void> {
-    for (const added of this.#added.values())
-      for (const [key, record] of added) {
-        added.set(key, detached(record));
-        yield;
-      }
-  }
-
-  /** Releases the added records. */
+  /** Releases the added records. If the caller stops early, a later call continues. */
   *encode(): Generator<void, void> {
     for (const [partition, added] of this.#added)
-      for (const [key, record] of added) {
+      for (const [key, { record, sizeBytes }] of added) {
         const entries = this.#entries.get(key) ?? [];
         if (this.#recreated.delete(key) || entries.every((entry) => entry.json === DELETED)) this.#set(key, []);
         const others = entries.filter((entry) => entry.partition !== partition);
-        this.#set(key, others.concat(entryOf(this.#form, { record, partition }, key)));
+        this.#set(key, others.concat(entryOf(this.#form, { record: withBytes(record), partition }, key)));
+        added.delete(key);
+        this.addedBytes -= sizeBytes;
         yield;
       }
-    this.#added.clear();
   }
 
   /** Later changes of the table do not affect the result. It adds the records of LV9 to `hidden`. */
@@ -114,6 +113,19 @@ export class LatestTable {
     else this.#entries.set(key, entries);
     return entries;
   }
+}
+
+/** Header values are views of the fetch response. */
+function withCopiedHeaders(record: LogRecord<string>): LogRecord<string> {
+  return {
+    ...record,
+    headers: record.headers.map(({ key, value }) => ({ key, value: value && new Uint8Array(value) })),
+  };
+}
+
+function withBytes({ offset, timestampMs, key, value, headers, leaderEpoch }: LogRecord<string>): LogRecord {
+  const bytesOf = (part: string | null) => (part === null ? null : Buffer.from(part, "latin1"));
+  return { offset, timestampMs, key: bytesOf(key), value: bytesOf(value), headers, leaderEpoch };
 }
 
 /** Of one key's last records in each partition, the value that counts (LV1). It adds those of LV9 to `hidden`. */
