@@ -2,6 +2,7 @@
  * Reads JSON text as a value of a type (XF1 to XF4). The native parser rounds numbers and forgets their spelling, so
  * the text is parsed again, with each number's source, only if a column depends on that and the text has such a number.
  */
+import { ownValue } from "@vitrine/core";
 import { MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import { ValueError } from "../language/errors.ts";
 import { BIGINT, type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
@@ -35,6 +36,15 @@ export function takeUnknownProperty(includesColumns: boolean): string | undefine
   return name;
 }
 
+let mayHaveParsedString = false;
+
+/** Whether a reader may have converted a JSON string to another type since the last call. */
+export function takeParsedString(): boolean {
+  const result = mayHaveParsedString;
+  mayHaveParsedString = false;
+  return result;
+}
+
 /** `wanted` selects fields of a struct; `shape` is the writer's JSON Schema, if there is one. */
 export function jsonReaderFor(
   type: SqlType,
@@ -45,7 +55,7 @@ export function jsonReaderFor(
   const readExactly = (text: string, decode: JsonDecoder | null) => {
     const json: unknown = JSON.parse(text);
     if (json === null) return null;
-    if (decode !== null) reparsePattern = MAY_BE_ROUNDED;
+    if (decode !== null) [reparsePattern, mayHaveParsedString] = [MAY_BE_ROUNDED, true];
     try {
       const value = read(decode === null ? json : decode(json));
       if (!needsReparse(text)) return value;
@@ -110,6 +120,7 @@ function scalarReader(type: SqlType): Reader {
   const parse = textParserFor(type);
   const isNumber = type.kind !== "BOOLEAN" && type.kind !== "BYTES";
   const readOther: Reader = (json) => {
+    mayHaveParsedString ||= typeof json === "string";
     if (typeof json === "string") return parse(json);
     if (isNumber && JSON.isRawJSON(json)) return parse(json.rawJSON);
     if (!isNumber || typeof json !== "number") throw mismatch(type, json);
@@ -177,7 +188,6 @@ function structReader(
   return (json) => {
     if (!isObject(json)) throw mismatch(type, json);
     const row = empty.slice();
-    const items: unknown[] = Object.values(json);
     let position = 0;
     for (const name in json) {
       const isKnown = position < lastNames.length && lastNames[position] === name;
@@ -191,7 +201,8 @@ function structReader(
         if (wanted === undefined) unknownField ??= name;
         else unknownColumn ??= name;
       }
-      if (match >= 0 && ((match & 1) === 1 || row[match >> 1] === undefined)) row[match >> 1] = items[position];
+      if (match >= 0 && ((match & 1) === 1 || row[match >> 1] === undefined))
+        row[match >> 1] = ownValue(json as Record<string, unknown>, name);
       position++;
     }
     let index = 0;

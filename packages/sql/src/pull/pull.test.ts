@@ -381,6 +381,17 @@ test("XQ8 inferred types widen, also after many rows", async () => {
   expect(await client.failure("SELECT SUM(code) FROM fares")).toContain("only fit CODE STRING; use CAST");
 });
 
+test("XQ8 a code in a field whose sample has only numbers keeps its zeros and sign", async () => {
+  const early: Written[] = [
+    [null, { zip: 1, phone: 1, more: { zip: "009" } }],
+    [null, { zip: "007", phone: 2 }],
+    [null, { zip: 3, phone: "+49" }],
+  ];
+  await write("codes", [...early, ...list(200, () => [null, { zip: 1, phone: 1 }])]);
+  const { client } = startService(broker.engine, "codes");
+  expect(await read(await client.query("SELECT zip, phone FROM codes LIMIT 3"))).toBe("1,1 007,2 3,+49");
+});
+
 test("XQ8 widening keeps the digits of long integers", async () => {
   const early: Written[] = [
     [null, '{"n":9007199254740993,"items":[-9007199254740993],"x":1e30}'],

@@ -3,6 +3,7 @@ import { errorMessageOf } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type Serde, StreamsError } from "@vitrine/streams";
 import { roundingTests, unsampledTests, widenLayout, withMissingFields } from "../formats/infer-wider.ts";
+import { takeParsedString } from "../formats/json-reader.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { omittedField, unfitRecord, wantedFieldsOf, watchingFields } from "../formats/unsampled-records.ts";
 import { SqlError, ValueError } from "../language/errors.ts";
@@ -161,14 +162,15 @@ function watchingCodes(decodeNext: (queue: Queue) => Row | null, { source, colum
   if (watched.size === 0 || !context.inferred.has(source.name) || source.valueFormat.name !== "JSON") return decodeNext;
   return (queue: Queue) => {
     const { value } = queue.records[queue.next]!;
-    if (value === null || !CODE.test(value)) return decodeNext(queue);
+    const row = decodeNext(queue);
+    if (!takeParsedString() || value === null || !CODE.test(value)) return row;
     for (const [, written] of Buffer.from(value, "latin1").toString().matchAll(FIELDS_WITH_CODES)) {
       const name = written!.toUpperCase();
       const column = watched.get(name);
       if (watched.delete(name))
         context.onTypeMismatch(source, "unsampled", () => widenLayout(source, "value", bytesOf(value), column));
     }
-    return decodeNext(queue);
+    return row;
   };
 }
 
