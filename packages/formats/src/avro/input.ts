@@ -1,6 +1,6 @@
 /** What the Avro encoder accepts: JSON, plus forms for values that a JavaScript number or string would change. */
 import { ExactNumber } from "../json/exact-number.ts";
-import { exactInteger, MAY_BE_ROUNDED, parseExact, parseWithNumbers } from "../json/parse.ts";
+import { exactInteger, hasRoundedNumber, MAY_BE_ROUNDED, parseWithNumbers } from "../json/parse.ts";
 import { isPlainObject } from "../json/stringify.ts";
 
 /** A JSON number with more digits, or a larger exponent, than a double holds. */
@@ -48,7 +48,7 @@ export type InputForm = "plain" | "named" | "native";
 
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseAvroInput(json: string): AvroInput {
-  if (!MAY_BE_ROUNDED.test(json)) return parseExact(json) as AvroInput;
+  if (!hasRoundedNumber(json)) return JSON.parse(json) as AvroInput;
   return parseWithNumbers(json, (source, double) => {
     if (!MAY_BE_ROUNDED.test(source)) return double;
     return exactInteger(source, double) ?? (String(double) === source ? double : new Numeral(source));

@@ -1,8 +1,22 @@
 /** Reads JSON without rounding its numbers. Each parser throws a `SyntaxError` as `JSON.parse` does. */
 import { ownValue } from "@vitrine/core";
 
-/** Matches every number that has more digits, or a larger exponent, than a double holds. */
-export const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
+/**
+ * Matches every number in JSON text that has more digits, or a larger exponent, than a double holds. It looks only
+ * where a value can begin, because the `4e123` in many a UUID would otherwise match.
+ */
+export const MAY_BE_ROUNDED = /(?:^|[:,[])\s*(-?\d(?:[\d.]{15}|[\d.]{0,14}[eE][+-]?\d{3})[\d.eE+-]*)/;
+const EACH_LONG_NUMBER = new RegExp(MAY_BE_ROUNDED, "g");
+
+/** Whether `JSON.parse` may change a number's digits. It keeps those of a printed double, as in 0.30000000000000004. */
+export function hasRoundedNumber(text: string): boolean {
+  EACH_LONG_NUMBER.lastIndex = 0;
+  for (let found = EACH_LONG_NUMBER.exec(text); found !== null; found = EACH_LONG_NUMBER.exec(text)) {
+    const double = Number(found[1]);
+    if (String(double) !== found[1] || !hasOnlySafeNumbers(double)) return true;
+  }
+  return false;
+}
 
 /** Returns the value for the number `holder[name]`, given its source text and the nearest double. */
 export type NumberReader = (source: string, double: number, holder: object, name: string) => unknown;
