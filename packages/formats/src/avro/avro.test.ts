@@ -198,3 +198,17 @@ test("SR30 an enum may have as many symbols as fit into a schema", () => {
   const symbolsTo = (count: number) => symbols(...Array.from({ length: count }, (_, at) => `S${at}`));
   expect(rulesOf(symbolsTo(200_000), symbolsTo(200_001))).toEqual(["MISSING_ENUM_SYMBOLS"]);
 });
+
+test("SR33 longs and strings of every size have the reference's bytes, which later values do not change", () => {
+  const schema = { type: "array", items: ["long", "string"] };
+  const [ours, reference] = [parse(schema), avsc.Type.forSchema(schema as avsc.Schema)];
+  const powers = Array.from({ length: 52 }, (_, bits) => 2 ** bits);
+  const longs = powers.flatMap((power) => [power - 1, power, power + 1, -power, -power - 1]);
+  const texts = [0, 1, 47, 48, 49, 63, 64, 70_000].flatMap((length) => ["x".repeat(length), `${"x".repeat(length)}é`]);
+  const values = [longs, ...texts.map((text) => [7, text, -7])];
+  const encoded = values.map((value) => ours.encode(value) as Uint8Array);
+  const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+  expect(encoded.map(hex)).toEqual(values.map((value) => hex(reference.toBuffer(value))));
+  const edges = [2 ** 52 - 1, 2 ** 52, 1 - 2 ** 52, -(2 ** 52), Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER];
+  expect(hex(ours.encode(edges) as Uint8Array)).toBe(hex(ours.encode(edges.map(BigInt)) as Uint8Array));
+});

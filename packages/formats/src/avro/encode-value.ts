@@ -22,7 +22,7 @@ export class AvroEncodeError extends Error {}
 
 /** Throws an `AvroEncodeError`. */
 export function encodeAvro(type: AvroType, value: AvroInput, form: InputForm = "plain"): Uint8Array {
-  const encoder = new Encoder(form);
+  const encoder = new Encoder(form, scratch);
   // Top-level bytes have no length prefix (SR37).
   if (type.kind === "bytes") return bytesOf(encoder.convert(type, value));
   encoder.write(type, value, 0);
@@ -33,16 +33,23 @@ export function encodeAvro(type: AvroType, value: AvroInput, form: InputForm = "
 function bytesOf(value: ScalarValue): Uint8Array {
   if (value instanceof Uint8Array) return value;
   const { unscaled, scale } = value as Decimal;
-  const encoder = new Encoder("plain");
+  // The enclosing value is in `scratch`.
+  const encoder = new Encoder("plain", Buffer.allocUnsafe(64));
   encoder.write({ kind: "bytes", properties: new Map() }, twosComplement(unscaled), 0);
   encoder.write({ kind: "int", properties: new Map() }, scale, 0);
   return encoder.bytes();
 }
 
 const PATH_CHARS_MAX = 500;
+const SCRATCH_BYTES = 64 * 1024;
+/** Up to this length, a loop writes ASCII faster than a call into Node does. */
+const SHORT_STRING_CHARS = 48;
+
+/** Values are written here and then copied, which costs less than growing a buffer for each. */
+const scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
 
 class Encoder {
-  #buffer = Buffer.allocUnsafe(256);
+  #buffer: Buffer;
   #length = 0;
   readonly #path: (string | number)[] = [];
   readonly #form: InputForm;
@@ -52,12 +59,16 @@ class Encoder {
    */
   #isDefault = false;
 
-  constructor(form: InputForm) {
+  constructor(form: InputForm, buffer: Buffer) {
     this.#form = form;
+    this.#buffer = buffer;
   }
 
   bytes(): Uint8Array {
-    return this.#buffer.subarray(0, this.#length);
+    if (this.#buffer !== scratch) return this.#buffer.subarray(0, this.#length);
+    const bytes = Buffer.allocUnsafe(this.#length);
+    scratch.copy(bytes, 0, 0, this.#length);
+    return bytes;
   }
 
   write(type: AvroType, value: AvroInput, depth: number): void {
@@ -203,8 +214,10 @@ class Encoder {
   /** A zigzag varint. */
   #long(value: number | bigint): void {
     this.#reserve(10);
-    if (typeof value === "number" && Math.abs(value) < 2 ** 30) {
-      let left = ((value << 1) ^ (value >> 31)) >>> 0;
+    if (typeof value === "number" && Math.abs(value) < 2 ** 52) {
+      let left = value < 0 ? -2 * value - 1 : 2 * value;
+      // Shifts have 32 bits, but `&` gives the low bits of any integer.
+      for (; left >= 2 ** 31; left = Math.floor(left / 0x80)) this.#buffer[this.#length++] = (left & 0x7f) | 0x80;
       for (; left > 0x7f; left >>>= 7) this.#buffer[this.#length++] = (left & 0x7f) | 0x80;
       this.#buffer[this.#length++] = left;
       return;
@@ -216,10 +229,26 @@ class Encoder {
   }
 
   #string(text: string): void {
+    if (text.length <= SHORT_STRING_CHARS && this.#shortAscii(text)) return;
     const sizeBytes = Buffer.byteLength(text);
     this.#long(sizeBytes);
     this.#reserve(sizeBytes);
     this.#length += this.#buffer.write(text, this.#length);
+  }
+
+  /** Returns false, and adds nothing, if the text is not ASCII. */
+  #shortAscii(text: string): boolean {
+    this.#reserve(1 + text.length);
+    const buffer = this.#buffer;
+    let end = this.#length;
+    buffer[end++] = 2 * text.length;
+    for (let at = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code > 0x7f) return false;
+      buffer[end++] = code;
+    }
+    this.#length = end;
+    return true;
   }
 
   #raw(bytes: Uint8Array): void {

@@ -141,8 +141,17 @@ class Decoder {
   }
 }
 
+/** A writer keeps its buffer, which costs more to grow than a small message does to write. */
+let spareWriter: BinaryWriter | null = null;
+const SPARE_WRITER_BYTES_MAX = 64 * 1024;
+
 export function encodeFields(fields: Fields): Uint8Array {
-  return writeMessage(new BinaryWriter(), fields).finish();
+  const writer = spareWriter ?? new BinaryWriter();
+  // After an error or an interruption, the writer has half a message and must not be used again.
+  spareWriter = null;
+  const bytes = writeMessage(writer, fields).finish();
+  if (bytes.length <= SPARE_WRITER_BYTES_MAX) spareWriter = writer;
+  return bytes;
 }
 
 function writeMessage(writer: BinaryWriter, fields: Fields): BinaryWriter {
