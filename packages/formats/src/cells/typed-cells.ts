@@ -20,14 +20,15 @@ export interface Cells {
 
 /** The JSON text of the value. A cell that is not of its type stays a string, so that encoding reports it. */
 export function typedCells(schema: ParsedSchema, { json, message, infers }: Cells): string {
-  const columns = columnsOf(schema, message);
+  const columns = knownColumns(schema, message);
   const cells = JSON.parse(json) as string | readonly string[] | Readonly<Record<string, string>>;
   const object = (entries: readonly (readonly [string, string])[]) => {
-    const members = entries.flatMap(([name, text]) => {
+    let members = "";
+    for (const [name, text] of entries) {
       const value = typed(text, columns.kindsOf(name), infers);
-      return value === null ? [] : `${JSON.stringify(name)}:${value}`;
-    });
-    return `{${members.join(",")}}`;
+      if (value !== null) members += `${members && ","}${JSON.stringify(name)}:${value}`;
+    }
+    return `{${members}}`;
   };
   if (typeof cells === "string") {
     const [only, second] = columns.names;
@@ -36,6 +37,22 @@ export function typedCells(schema: ParsedSchema, { json, message, infers }: Cell
   }
   if (!Array.isArray(cells)) return object(Object.entries(cells));
   return `[${(cells as readonly string[]).map((text, at) => typed(text, columns.kindsOf(at), infers) ?? '""').join(",")}]`;
+}
+
+/** The rows of a file ask about the same columns, and each answer takes a search of the schema. */
+const latestColumns = new WeakMap<ParsedSchema, Columns & { readonly message: string | null }>();
+
+function knownColumns(schema: ParsedSchema, message: string | null): Columns {
+  const latest = latestColumns.get(schema);
+  if (latest?.message === message) return latest;
+  const columns = columnsOf(schema, message);
+  const names = new Set(columns.names);
+  const known = new Map<string, readonly CellKind[]>();
+  const search = (column: string | number | null) => columns.kindsOf(column);
+  const kindsOf: Columns["kindsOf"] = (column) =>
+    typeof column === "string" && names.has(column) ? known.getOrInsertComputed(column, search) : search(column);
+  latestColumns.set(schema, { names: columns.names, kindsOf, message });
+  return { names: columns.names, kindsOf };
 }
 
 function columnsOf(schema: ParsedSchema, message: string | null): Columns {
@@ -50,9 +67,10 @@ const NUMBER = /^\s*(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?\s*$/;
 function typed(text: string, kinds: readonly CellKind[], infers: boolean): string | null {
   if (infers && ANY_KIND.every((kind) => kinds.includes(kind))) return inferredCellJson(text);
   if (kinds.includes("string")) {
+    if (!infers) return JSON.stringify(text);
     const isNumber = kinds.includes("number") && /^-?\d+(?:\.\d+)?$/.test(text) && String(Number(text)) === text;
     const isBoolean = kinds.includes("boolean") && /^(?:true|false|TRUE|FALSE)$/.test(text);
-    return infers && (isNumber || isBoolean) ? text.toLowerCase() : JSON.stringify(text);
+    return isNumber || isBoolean ? text.toLowerCase() : JSON.stringify(text);
   }
   if (text === "") return kinds.includes("null") ? "null" : null;
   const number = kinds.includes("number") ? NUMBER.exec(text) : null;

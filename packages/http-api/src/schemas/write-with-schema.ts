@@ -104,9 +104,10 @@ type Input = { readonly json: string; readonly isCells: boolean } | { readonly f
 
 function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
   if (bytes === null) return null;
-  if (!isUtf8(bytes)) return { fault: "the JSON is not valid UTF-8" };
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  return { json: buffer.toString(), isCells };
+  const json = buffer.toString();
+  // Invalid bytes become U+FFFD, so other text needs no check.
+  return json.includes("\ufffd") && !isUtf8(bytes) ? { fault: "the JSON is not valid UTF-8" } : { json, isCells };
 }
 
 /** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */

@@ -38,10 +38,11 @@ export function rowBreak({ separators, quote: quoteText, isSpaced }: Quoting): F
     }
     for (let at = from, { length } = chunk; at < length; at++) {
       const byte = chunk[at]!;
+      if (isQuoted && byte !== quote) continue;
       if (byte === quote) {
         mayOpen ||= isQuoted;
         if (mayOpen) isQuoted = !isQuoted;
-      } else if ((byte === LF || byte === CR) && !isQuoted) {
+      } else if (byte === LF || byte === CR) {
         mayOpen = true;
         return at;
       } else if (separates[byte] === 1) mayOpen = true;
