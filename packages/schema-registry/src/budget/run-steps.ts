@@ -6,9 +6,9 @@ import type { SchemaSource } from "./schema-source.ts";
 import { type RunTask, type TaskName, TASKS } from "./tasks.ts";
 
 /** No further step is started after this time. */
-const SLICE_MS = 10;
-/** A value up to this size starts without a timer, which costs as much as a hundred of them. */
-const UNTIMED_MAX_BYTES = 4_096;
+export const SLICE_MS = 10;
+/** A value up to this size starts without a timer, which would cost more than the value. */
+const UNTIMED_MAX_BYTES = 16_384;
 const UNTIMED_STEPS = 10_000;
 const PARSED_MAX = 2_000;
 const PARSED_MAX_CHARS = 32 * 1024 * 1024;

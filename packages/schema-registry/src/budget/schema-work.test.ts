@@ -55,3 +55,12 @@ test("SR60 SR62 a large value gets the same results from a thread, and its error
   expect(good !== undefined && "bytes" in good && good.bytes.length).toBe(text.length + 4);
   expect(bad !== undefined && "fault" in bad && bad.fault.length).toBeLessThan(1_100);
 });
+
+test("SR60 batches that follow each other without a pause still yield to the event loop", async () => {
+  const numbers = work("batches", "JSON", { type: "integer" });
+  await schemaWork.run(numbers, ["1"]);
+  const turn = { hasPassed: false };
+  void nextTurn().then(() => (turn.hasPassed = true));
+  for (let batches = 0; batches < 100_000 && !turn.hasPassed; batches++) await schemaWork.run(numbers, ["1", "2"]);
+  expect(turn.hasPassed).toBe(true);
+});

@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { BUSY, type Unfinished } from "@vitrine/formats/budget";
-import { runSteps, type Step } from "./run-steps.ts";
+import { runSteps, SLICE_MS, type Step } from "./run-steps.ts";
 import { SlowThread } from "./slow-thread.ts";
 import type { TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts";
 
@@ -45,6 +45,8 @@ class SchemaWork {
   /** Owners that hold a thread; none gets two. */
   readonly #running = new Set<string>();
   #isDraining = false;
+  /** When work last resumed after giving the event loop a turn. */
+  #resumedMs = -Infinity;
 
   /** One outcome for each input, in order. Rejects only for a bug in a task. */
   async run<Name extends TaskName>(work: Work<Name>, inputs: readonly TaskInput<Name>[]): Promise<Outcome<Name>[]> {
@@ -53,7 +55,7 @@ class SchemaWork {
     const steps = inputs.map((input) => ({ task, schema, other, input }));
     const outputs = await new Promise<readonly object[]>((resolve) => {
       enqueue(this.#inline, owner, [{ steps, outputs: [], resolve, retries: 0, deadlineMs: Infinity }]);
-      if (!this.#isDraining) void this.#drainInline();
+      if (!this.#isDraining) void this.#drainInline(inputs.length > 1);
     });
     return outputs.map((output) => outcomeOf<Name>(output));
   }
@@ -67,11 +69,18 @@ class SchemaWork {
     return outputs[0] === undefined ? null : outcomeOf<Name>(outputs[0]);
   }
 
-  async #drainInline(): Promise<void> {
+  /**
+   * Requests that arrive in the same turn wait for its end, and share a slice and its timer. A batch does not wait
+   * until a slice has passed since the last wait. Each chunk of an upload would otherwise take a turn, and the producer
+   * would send it in a request of its own.
+   */
+  async #drainInline(isBatch: boolean): Promise<void> {
     this.#isDraining = true;
     while (this.#inline.size > 0) {
-      // Requests that arrive in the same turn share a slice, and its timer.
-      await nextTurn();
+      if (!isBatch || performance.now() - this.#resumedMs >= SLICE_MS) {
+        await nextTurn();
+        this.#resumedMs = performance.now();
+      }
       const [owner, jobs] = this.#inline.entries().next().value!;
       this.#inline.delete(owner);
       this.#runInline(owner, jobs);
@@ -82,7 +91,7 @@ class SchemaWork {
   #runInline(owner: string, jobs: Job[]): void {
     const steps = nextSteps(jobs);
     if (this.#isSlow(owner) || steps.some(isLarge)) return this.#moveToThreads(owner, jobs);
-    const { outputs, interruptedAfterMs } = runSteps(steps, INLINE_MS);
+    const { outputs, interruptedAfterMs } = runSteps(steps, INLINE_MS - SLICE_MS);
     const left = deliver(jobs, outputs);
     if (isOverrun(interruptedAfterMs)) this.#markSlow(owner);
     else if (interruptedAfterMs !== null && ++left[0]!.retries > INLINE_RETRIES)
