@@ -4,6 +4,9 @@
  * always terminates.
  */
 
+/** Up to this length, with its quotes, JavaScript engines copy a slice instead of pointing into the text. */
+const COPIED_CHARS_MAX = 14;
+
 /** Maps each property name of the object at `at` to its raw JSON value. */
 export function memberSlices(text: string, at: number): Map<string, string> {
   const members = new Map<string, string>();
@@ -12,7 +15,7 @@ export function memberSlices(text: string, at: number): Map<string, string> {
     i = skipSpace(text, i);
     if (text[i] !== '"') break;
     const nameEnd = skipValue(text, i);
-    const name = JSON.parse(text.slice(i, nameEnd)) as string;
+    const name = parseSlice(text.slice(i, nameEnd)) as string;
     const from = skipSpace(text, skipSpace(text, nameEnd) + 1);
     const to = skipValue(text, from);
     members.set(name, text.slice(from, to));
@@ -21,6 +24,15 @@ export function memberSlices(text: string, at: number): Map<string, string> {
     i++;
   }
   return members;
+}
+
+/** As `JSON.parse`, whose call costs more than a plain name or number does to convert. An absent member is null. */
+export function parseSlice(json: string | undefined): unknown {
+  if (json === undefined) return null;
+  const first = json.charCodeAt(0);
+  if (first >= 48 && first <= 57) return Number(json);
+  // A longer slice would keep its whole frame in memory.
+  return first === 34 && json.length <= COPIED_CHARS_MAX && !json.includes("\\") ? json.slice(1, -1) : JSON.parse(json);
 }
 
 /** Raw texts of the items of the array that begins at `at`. */
@@ -42,7 +54,10 @@ function skipValue(text: string, at: number): number {
   if (text[at] === '"') return skipString(text, at);
   if (text[at] === "{" || text[at] === "[") return skipNested(text, at);
   let i = at + 1;
-  while (i < text.length && !/[,\]}\s]/.test(text[i]!)) i++;
+  for (; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code === 44 || code === 93 || code === 125 || code <= 32) break;
+  }
   return i;
 }
 

@@ -26,7 +26,7 @@ export function envelopesJson(method: string, records: unknown): string {
   const envelopes = [records].flat().map((record) => envelopeOf(method, record));
   const text = valueJson(envelopes);
   // A replacer is slow, and a lost value leaves one of these behind.
-  if (text.includes("{}") || text.includes("null") || text.includes('{"0":'))
+  if ((text.includes("{}") || text.includes("null") || text.includes('{"0":')) && !isPlainData(envelopes))
     JSON.stringify(envelopes, function (this: object, name, value: unknown) {
       // An invalid Date has already become null.
       if (value === null && isDate(Reflect.get(this, name))) rejectLost(method, name, "an invalid Date");
@@ -48,6 +48,14 @@ export function producedRanges({
     lastOffset: range.last_offset,
     ...(version && { version }),
   }));
+}
+
+/** Whether it has only plain objects, arrays and values that JSON can hold. It must have no cycle. */
+function isPlainData(value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return typeof value !== "number" || Number.isFinite(value);
+  if ("toJSON" in value) return isDate(value) && !Number.isNaN(Number(value));
+  if (Array.isArray(value)) return value.every(isPlainData);
+  return Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every(isPlainData);
 }
 
 /** Callers may use plain JavaScript, without type checks. */
@@ -92,5 +100,9 @@ function isEmpty(value: object): boolean {
 }
 
 function base64Of(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+  // Older browsers lack the method.
+  return (
+    (bytes as { toBase64?(): string }).toBase64?.() ??
+    btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""))
+  );
 }

@@ -1,7 +1,7 @@
 import { parseValue, type ReadRecord, SENDER_HEADER } from "@vitrine/api";
 import type { ConsumerRecord } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
-import { itemSlices, memberSlices } from "./json-slices.ts";
+import { itemSlices, memberSlices, parseSlice } from "./json-slices.ts";
 import { storedJson } from "./stored-json.ts";
 
 /** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
@@ -40,7 +40,7 @@ export interface RecordBatch {
 /** Parses a `records` frame without parsing the record values. */
 export function parseRecordsFrame(text: string): RecordBatch {
   const frame = memberSlices(text, 0);
-  const field = (name: string): unknown => JSON.parse(frame.get(name) ?? "null");
+  const field = (name: string) => parseSlice(frame.get(name));
   return {
     topic: field("topic") as string | null,
     partition: field("p") as number,
@@ -54,7 +54,7 @@ export function parseRecordsFrame(text: string): RecordBatch {
 
 function parseRecord(text: string): TailRecord {
   const members = memberSlices(text, 0);
-  const field = (name: string): unknown => JSON.parse(members.get(name) ?? "null");
+  const field = (name: string) => parseSlice(members.get(name));
   const encoding = (field("enc") as TailRecord["encoding"] | null) ?? "json";
   const tombstone = field("tomb") === true;
   const keyBase64 = members.has("k_b64");
