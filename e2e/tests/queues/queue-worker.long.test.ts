@@ -126,6 +126,18 @@ describe.concurrent("vitrine/queues", () => {
     expect(await http.take(5)).toMatchObject(Array(5).fill({ delivery_count: 1 }));
   });
 
+  test("QW5 a fast worker that meets an endless job leaves the later ones to others, with all their attempts", async () => {
+    const { queue, http, calls } = await createQueue("reserved");
+    await calls.add(Array.from({ length: 600 }, (_, value) => ({ value })));
+    const handler = ({ value }: { value: number }) => (value === 400 ? new Promise(() => {}) : undefined);
+    await using worker = testWorker<number>(queue, handler, { url, lockMs: HOUR_MS });
+    await http.expectState({ accepted: 400, in_flight: 1, waiting: 199 });
+    await worker.until(() => worker.accepted.length === 400);
+    expect(worker.accepted.map(({ value }) => value).toSorted((a, b) => a - b)).toEqual([...Array(400).keys()]);
+    expect(await http.take(199)).toMatchObject(Array(199).fill({ delivery_count: 1 }));
+    expect(worker.errors).toEqual([]);
+  });
+
   test("QW1 a job that was in a crashed worker is delivered alone, and only to an idle worker", async () => {
     const { http, calls } = await createQueue("isolated", ["suspect"]);
     await http.settle((await http.take(1))[0]!, "release");

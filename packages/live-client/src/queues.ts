@@ -1,7 +1,7 @@
 /** `vitrine/queues` and `/queues.js`: job queues for browsers and Node. */
 import { acknowledgementProblem } from "@vitrine/api";
 import { checkAbsolute } from "./base-url.ts";
-import { parseJobs, wireAcknowledgement } from "./queues/job-json.ts";
+import { parseReceived, wireAcknowledgement } from "./queues/job-json.ts";
 import { HttpQueue } from "./queues/http-queue.ts";
 import { addDelayMs, checkInteger, defaultWorkerName, receiveRequest, TIMER_MS_MAX } from "./queues/options.ts";
 import type { JobHandler, Queue, QueueOptions, QueueWorker, WorkerOptions } from "./queues/queue-types.ts";
@@ -69,7 +69,7 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
     },
     async receive(wanted = {}) {
       checkOptions("receive", wanted, { ...DELIVERY, max: 1, waitMs: 1, signal: 1 });
-      return parseJobs(await http.receive(receiveRequest(wanted), wanted.signal));
+      return parseReceived<Value>(await http.receive(receiveRequest(wanted), wanted.signal)).jobs;
     },
     async acknowledge(acknowledgements) {
       if (acknowledgements.length === 0) return [];

@@ -20,7 +20,7 @@ export function hasQueueTag(struct: Tagged): boolean {
 
 /** Returns an error message if the tag is invalid, as do the other parsers in this file. */
 export function queueFetchOf(request: Tagged): QueueFetch | string {
-  const { type, worker, workers = [], lockMs, isShared } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
+  const { type, worker, workers = [], lockMs, isShared, isReserved } = fieldsOf(jsonOf(request, REQUEST_TAG_BYTES_MAX));
   if (type === "wait")
     return Array.isArray(workers) && workers.every((name) => isText(name, QUEUE_LIMITS.workerLengthMax))
       ? { type, workers }
@@ -28,7 +28,8 @@ export function queueFetchOf(request: Tagged): QueueFetch | string {
   if (type !== "receive") return 'The queue tag must have the type "receive" or "wait".';
   if (!isText(worker, QUEUE_LIMITS.workerLengthMax))
     return `The worker must be a string of at most ${QUEUE_LIMITS.workerLengthMax} characters.`;
-  return isLock(lockMs) ? { type, worker, lockMs, isShared: isShared === true } : INVALID_LOCK;
+  if (!isLock(lockMs)) return INVALID_LOCK;
+  return { type, worker, lockMs, isShared: isShared === true, ...(isReserved === true && { isReserved }) };
 }
 
 export function isSettleRequest(request: Tagged): boolean {
@@ -74,7 +75,7 @@ function settlementOf({ offset, leaseId, deliveryCount, stateEpoch, action: valu
   return typeof action === "string" ? action : { offset, leaseId, deliveryCount, stateEpoch, action };
 }
 
-function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | string {
+function actionOf({ type, delayMs, reason, lockMs, isConfirmation }: Fields): SettleAction | string {
   switch (type) {
     case "reopen":
     case "accept":
@@ -90,7 +91,7 @@ function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | str
     case "reject":
       return isReason(reason) ? { type, reason } : INVALID_REASON;
     case "extend":
-      return isLock(lockMs) ? { type, lockMs } : INVALID_LOCK;
+      return isLock(lockMs) ? { type, lockMs, ...(isConfirmation === true && { isConfirmation }) } : INVALID_LOCK;
     default:
       return "A settlement's action must be accept, release, reject, extend, run_now, return or gap.";
   }

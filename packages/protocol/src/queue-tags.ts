@@ -35,9 +35,15 @@ export type QueueFetch =
    * Acquires at most `maxRecords` offsets, summed over the partitions in request order, without waiting. `memberId` is
    * the lease id, which the caller generates for each request. Markers and aborted records are never acquired; offsets
    * that compaction removed may be. `lockMs` null: the group's lock duration. `isShared`: the worker runs several jobs
-   * at once, and can also run one alone (SP29).
+   * at once, and can also run one alone (SP29). `isReserved`: the records may never reach the worker (SP25).
    */
-  | { readonly type: "receive"; readonly worker: string; readonly lockMs: number | null; readonly isShared?: boolean }
+  | {
+      readonly type: "receive";
+      readonly worker: string;
+      readonly lockMs: number | null;
+      readonly isShared?: boolean;
+      readonly isReserved?: boolean;
+    }
   /** Acquires nothing. Responds when a partition has a record to acquire or an error, or after `maxWaitMs`. */
   | { readonly type: "wait"; readonly workers?: readonly string[] };
 
@@ -48,6 +54,8 @@ export interface QueueFetched {
   readonly isUnconfirmed?: boolean;
   /** Only after a receive with `isShared`. */
   readonly deliveryCountLimit?: number;
+  /** The receive's `isReserved` was applied. A 0.6.0 broker ignores it. */
+  readonly isReserved?: boolean;
 }
 
 /**
@@ -67,7 +75,8 @@ export type SettleAction =
   /** `delayMs` null: the group's backoff. */
   | { readonly type: "release"; readonly delayMs: number | null; readonly reason: string | null }
   | { readonly type: "reject"; readonly reason: string | null }
-  | { readonly type: "extend"; readonly lockMs: number | null }
+  /** `isConfirmation`: it only ends a reservation (SP25). A 0.6.0 broker extends the lock instead. */
+  | { readonly type: "extend"; readonly lockMs: number | null; readonly isConfirmation?: boolean }
   /** The record never reached a worker: it becomes available, and the delivery does not count. */
   | { readonly type: "return" }
   /** Ends the record's delay. It needs no receipt: only the offset counts. "redelivered" means that it is locked. */

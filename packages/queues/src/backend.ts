@@ -32,11 +32,20 @@ export interface ReceivedJob {
   readonly isAlone?: boolean;
 }
 
+/** Jobs that are locked for a worker before it requests them (QW4). */
+export interface Reservation {
+  readonly jobs: readonly ReceivedJob[];
+  /** Takes receipts. It returns the unused jobs to the queue, and confirms that the worker has the running ones. */
+  end(unused: readonly string[], running: readonly string[]): void;
+}
+
 /** Bound to one caller. A failure of the whole call is thrown as a problem. */
 export interface QueueBackend {
   /** Whether it has state without which its receipts would be invalid. */
   readonly hasSessions?: boolean;
   receive(target: QueueTarget, options: ReceiveOptions): Promise<readonly ReceivedJob[]>;
+  /** Follows a receive, and does not wait for jobs. Null if there are none. Absent if an expiry would always count. */
+  reserve?(queue: string, options: ReceiveOptions): Promise<Reservation | null>;
   /** One result for each acknowledgement, in order. */
   acknowledge(queue: string, acknowledgements: readonly Acknowledgement[]): Promise<readonly AcknowledgementResult[]>;
   /** Releases jobs that never reached a worker, without counting the delivery if the cluster allows that. */

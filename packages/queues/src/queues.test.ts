@@ -344,3 +344,21 @@ test("QD4, QD7: a job whose record is gone needs a copy, and a dead letter of an
     skipped: [],
   });
 });
+
+test.each(["native", "kafka"] as const)(
+  "QW4 SP25: only confirmed reserved jobs use an attempt (%s)",
+  async (backend) => {
+    const { queues, mail } = await start(backend, seededDraws(9));
+    await mail.receive(1);
+    const options = { max: 3, waitMs: 0, lockMs: 1_000, worker: "fast", signal: new AbortController().signal };
+    const reservation = await queues.reserve(mail.name, options);
+    expect(reservation?.jobs.length).toBe(backend === "native" ? 3 : undefined);
+    if (reservation === null) return;
+    // The third is abandoned, as in a crash of this process.
+    const [unused, running] = reservation.jobs;
+    reservation.end([unused!.receipt], [running!.receipt]);
+    await vi.waitFor(async () => expect(await queues.openJobs(mail.name, "in_flight", 10)).toHaveLength(1), UNTIL);
+    const retried = (await queues.openJobs(mail.name, "waiting", 1_000)).filter((job) => job.delivery_count > 0);
+    expect(retried).toMatchObject([{ partition: running!.partition, offset: running!.record.offset }]);
+  },
+);

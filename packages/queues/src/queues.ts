@@ -20,7 +20,7 @@ import { describeQueue, listQueues, summarizeQueues, totalOf } from "./admin/des
 import { deleteQueue, purgeQueue } from "./admin/remove.ts";
 import { settingsOf } from "./admin/settings.ts";
 import type { QueueStore } from "./admin/store.ts";
-import type { QueueTarget, ReceivedJob, ReceiveOptions } from "./backend.ts";
+import type { QueueTarget, ReceivedJob, ReceiveOptions, Reservation } from "./backend.ts";
 import { BackendChoice } from "./backend-choice.ts";
 import type { JobSource } from "./dead-letters/headers.ts";
 import type { DeadLetterTarget } from "./dead-letters/progress.ts";
@@ -64,6 +64,11 @@ export class Queues {
         if (cached === undefined) throwProblem(unknownQueue(queue));
       }
     }
+  }
+
+  /** For a `JobReserve`. Null if no job can be reserved. */
+  async reserve(queue: string, options: ReceiveOptions): Promise<Reservation | null> {
+    return (await this.#choice.known?.backend.reserve?.(queue, options)) ?? null;
   }
 
   /** One result for each acknowledgement, in order. */

@@ -46,7 +46,12 @@ export const AcknowledgeFrame = Type.Object(
 export type AcknowledgeFrame = Static<typeof AcknowledgeFrame>;
 
 export const JobsFrame = Type.Object(
-  { t: Type.Literal("jobs"), id: SubId, ...ReceiveReply.properties },
+  {
+    t: Type.Literal("jobs"),
+    id: SubId,
+    reserved: Type.Optional(Type.Boolean({ description: "locked in advance, for a fast worker" })),
+    ...ReceiveReply.properties,
+  },
   { description: "The response to receive. It has no jobs if the wait ended or was cancelled." },
 );
 

@@ -51,7 +51,7 @@ export function queueFetch(shareRequest: ShareRequest, reply: Reply): void {
 
 function receive(
   shareRequest: ShareRequest,
-  { worker, lockMs, isShared = false }: Extract<QueueFetch, { type: "receive" }>,
+  { worker, lockMs, isShared = false, isReserved = false }: Extract<QueueFetch, { type: "receive" }>,
   settled: readonly SettleSlot[],
   reply: Reply,
 ): void {
@@ -62,6 +62,7 @@ function receive(
     worker,
     lockMs,
     ...(isShared && { isShared }),
+    ...(isReserved && { isReserved }),
   } as const;
   const fetch = new WaitingFetch(shareRequest, partitionsOf(body).values(), { acquirer, maxWaitMs: 0 });
   fetch.run(() => {
@@ -80,7 +81,8 @@ function receive(
           const fetched = { stateEpoch: slot.stateEpoch, ...(locks[index]!.error && { isUnconfirmed: true }) };
           const limit = isShared && slot.share && { deliveryCountLimit: slot.share.settings.deliveryCountLimit };
           const row = fetch.rowOf(slot);
-          if (slot.ranges.length > 0) row.unknownTags = [fetchedTag({ ...fetched, ...limit })];
+          if (slot.ranges.length > 0)
+            row.unknownTags = [fetchedTag({ ...fetched, ...limit, ...(isReserved && { isReserved }) })];
           return [slot.at, row] as const;
         });
         const response = fetch.responseOf(rows);

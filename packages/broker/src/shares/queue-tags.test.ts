@@ -22,6 +22,7 @@ test("a value at its limit is returned unchanged, and one beyond it is rejected"
   const actions: SettleAction[] = [
     ...(["accept", "reopen", "run_now", "return"] as const).map((type) => ({ type })),
     { type: "gap" },
+    { type: "extend", lockMs: null, isConfirmation: true },
     { type: "release", delayMs: delayMaxMs, reason },
     { type: "release", delayMs: null, reason: null },
     { type: "reject", reason },
@@ -49,6 +50,7 @@ test("a value at its limit is returned unchanged, and one beyond it is rejected"
   const worker = "w".repeat(workerLengthMax);
   for (const fetch of [
     { type: "receive", worker, lockMs: lockMaxMs, isShared: true },
+    { type: "receive", worker, lockMs: null, isShared: false, isReserved: true },
     { type: "wait", workers: ["ann", worker] },
   ])
     expect(queueFetchOf(tagged(fetch))).toEqual(fetch);

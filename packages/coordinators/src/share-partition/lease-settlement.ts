@@ -18,7 +18,7 @@ import { unreachable } from "@vitrine/core";
 import type { SettleAction, Settlement, SettleResult } from "@vitrine/protocol/types";
 import { runNow } from "./delays.ts";
 import { ARCHIVING_RUNS_MAX, DELIVERY_COUNT_MAX, RUNS_MAX } from "./limits.ts";
-import { COMPLETE, type RecordState, recordState } from "./record-state.ts";
+import { COMPLETE, isReserved, type RecordState, recordState } from "./record-state.ts";
 import { RELEASED, type Records } from "./records.ts";
 import { reopen } from "./reopen.ts";
 import type { Acquirer, Now } from "./types.ts";
@@ -147,12 +147,19 @@ function applyAction(
       return OK;
     }
     case "extend": {
+      // Either kind shows that the worker has the record, so an expiry counts from here on (SP25).
+      const confirmed =
+        holder.type === "lease" && holder.isReserved === true ? { ...holder, isReserved: false } : holder;
+      if (action.isConfirmation === true) {
+        if (isReserved(state)) records.reschedule(span, recordState("acquired", { ...state, holder: confirmed }));
+        return OK;
+      }
       if (!settings.isRenewEnabled) return { status: "renewal_disabled" };
       // A renewal can arrive after the worker's release. Locking the record again would cancel the release's delay.
       if (state.isReleased) return COMPLETED;
       const leaseLockMs = holder.type === "lease" ? holder.lockMs : null;
       const lockMs = action.lockMs ?? leaseLockMs ?? settings.lockDurationMs;
-      records.lockForLease(span, batch, deliveryCount, holder, lockMs, now);
+      records.lockForLease(span, batch, deliveryCount, confirmed, lockMs, now);
       return { status: "ok", lockMs };
     }
     default:

@@ -59,6 +59,11 @@ export function isSameState(a: RecordState, b: RecordState): boolean {
   );
 }
 
+/** SP25: the record is locked, but may not have reached a worker. */
+export function isReserved({ phase, holder }: RecordState): boolean {
+  return phase === "acquired" && holder?.type === "lease" && holder.isReserved === true;
+}
+
 export function lengthOf(span: Span): number {
   return span.lastOffset - span.firstOffset + 1;
 }

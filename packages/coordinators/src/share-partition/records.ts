@@ -8,7 +8,15 @@ import type {
 import { backoffOf } from "./backoff.ts";
 import { ARCHIVING_RECORDS_MAX, ARCHIVING_RUNS_MAX, OPEN_RECORDS_MAX } from "./limits.ts";
 import { RecentFailures } from "./recent-failures.ts";
-import { COMPLETE, lengthOf, type RecordState, recordState, type Span, storedRange } from "./record-state.ts";
+import {
+  COMPLETE,
+  isReserved,
+  lengthOf,
+  type RecordState,
+  recordState,
+  type Span,
+  storedRange,
+} from "./record-state.ts";
 import { type Run, Runs } from "./runs.ts";
 import { decodeLease } from "./stored-lease.ts";
 import type { Acquirer, Now, ShareSettings } from "./types.ts";
@@ -98,7 +106,7 @@ export class Records {
     this.#store(span, recordState("acquired", { deliveryCount, batch, holder, deadlineMs, availableAtMs }));
   }
 
-  /** Starts or ends a delay outside a delivery. */
+  /** A change that neither starts nor ends a delivery, such as the end of a delay. */
   reschedule(span: Span, state: RecordState): void {
     this.#reopen(span, state);
   }
@@ -162,14 +170,15 @@ export class Records {
   }
 
   /** Makes the record available as if its last delivery had not happened. */
-  undoDelivery(run: Run): void {
+  undoDelivery(run: Run, isReleased = true): void {
     const { deliveryCount, batch, holder } = run.state;
-    this.#reopen(run, recordState("available", { deliveryCount: deliveryCount - 1, batch, holder, isReleased: true }));
+    this.#reopen(run, recordState("available", { deliveryCount: deliveryCount - 1, batch, holder, isReleased }));
   }
 
   endDueLocksAndDelays(now: Now): void {
     for (let run = this.runs.nextDue(); run && run.state.deadlineMs <= now.nowMs; run = this.runs.nextDue()) {
-      if (run.state.phase === "acquired") this.retry(run, EXPIRED, now);
+      if (isReserved(run.state)) this.undoDelivery(run, false);
+      else if (run.state.phase === "acquired") this.retry(run, EXPIRED, now);
       // The stored time has passed too, so there is nothing to write.
       else this.runs.set(run, recordState("available", { ...run.state, deadlineMs: Infinity }), false);
     }

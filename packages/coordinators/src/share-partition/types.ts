@@ -61,6 +61,8 @@ export type Acquirer =
       readonly lockMs: number | null;
       /** Its worker runs other records at the same time (SP29). */
       readonly isShared?: boolean;
+      /** The records may not have reached its worker (SP25). */
+      readonly isReserved?: boolean;
     };
 
 export interface Acquisition {

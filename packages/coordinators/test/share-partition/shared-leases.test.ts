@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { SharePartition } from "../../src/share-partition/index.ts";
 import { Harness } from "./harness.ts";
 
 test.each([
@@ -22,3 +23,38 @@ test.each([
     expect(h.status().totals.failed).toBe(1);
   },
 );
+
+test.each([
+  ["nothing", null, 1_000, 0],
+  ["a confirmation", { type: "extend", lockMs: null, isConfirmation: true }, 1_000, 1],
+  ["an extension", { type: "extend", lockMs: null }, 1_400, 1],
+] as const)("SP25 a reserved lock expires after %s, also under the next leader", (_name, action, endMs, failed) => {
+  const h = new Harness([2], { deliveryCountLimit: 1, isRenewEnabled: endMs > 1_000 });
+  h.acquire({ type: "lease", leaseId: "ahead", worker: "", lockMs: 1_000, isReserved: true }, 2);
+  const receipt = { offset: 0, leaseId: "ahead", deliveryCount: 1, stateEpoch: h.stored.stateEpoch };
+  h.pass(400);
+  if (action !== null) expect(h.settle(receipt, action)).toMatchObject({ status: "ok" });
+  h.write();
+  h.partition = new SharePartition(h.stored, h.settings, h.now);
+  h.pass(endMs - 401);
+  expect(h.status("in_flight").records[0]).toMatchObject({ offset: 0 });
+  h.pass(1);
+  expect(h.status().totals).toMatchObject({ failed, failedAttempts: failed });
+  expect(h.receive(2).map(({ offset, deliveryCount }) => [offset, deliveryCount])).toEqual(
+    [
+      [0, 1],
+      [1, 1],
+    ].slice(failed),
+  );
+});
+
+test("SP25 a confirmation changes neither an extended lock nor a returned record", () => {
+  const h = new Harness([2]);
+  h.acquire({ type: "lease", leaseId: "ahead", worker: "", lockMs: 1_000, isReserved: true }, 2);
+  const receipt = (offset: number) => ({ offset, leaseId: "ahead", deliveryCount: 1, stateEpoch: h.stored.stateEpoch });
+  h.settle(receipt(0), { type: "extend", lockMs: 9_000 });
+  h.settle(receipt(1), { type: "return" });
+  const before = h.status("in_flight");
+  for (const offset of [0, 1]) h.settle(receipt(offset), { type: "extend", lockMs: null, isConfirmation: true });
+  expect(h.status("in_flight")).toEqual(before);
+});

@@ -9,6 +9,7 @@ import {
   throwProblem,
   WS_LIMITS,
 } from "@vitrine/api";
+import { JobReserve, type ReservableQueues } from "@vitrine/queues";
 import { requireCaughtUp } from "../access/catching-up.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -36,6 +37,7 @@ export class SessionQueues {
   readonly #host: QueueHost;
   readonly #receives = new Map<SubId, { readonly frame: ReceiveFrame; readonly ended: AbortController }>();
   readonly #acknowledgeIds = new Set<SubId>();
+  readonly #reserve = new JobReserve();
   #acknowledgements = 0;
 
   constructor(connection: SessionConnection, host: QueueHost) {
@@ -80,7 +82,7 @@ export class SessionQueues {
       throwProblem(tooMany("acknowledgements"));
     this.#acknowledgeIds.add(id);
     this.#acknowledgements += acknowledgements.length;
-    void requireCaughtUp(engine)
+    void (this.#reserve.beforeAcknowledging(acknowledgements) ?? requireCaughtUp(engine))
       .then(() => this.#host.services().queues.acknowledge(queue, acknowledgements))
       .then((results) => this.#connection.sendJson({ t: "acknowledged", id, results }))
       .catch((error: unknown) => this.#connection.error(id, toProblem(error), frame))
@@ -92,6 +94,7 @@ export class SessionQueues {
 
   /** Fails the receives that are no longer allowed. */
   reauthorize(): void {
+    this.#reserve.end();
     for (const { frame, ended } of this.#receives.values()) {
       const denial = frameDenial(this.#connection.identity, frame);
       if (denial !== null) ended.abort(new ProblemError(denial));
@@ -99,6 +102,7 @@ export class SessionQueues {
   }
 
   end(): void {
+    this.#reserve.end();
     for (const { ended } of this.#receives.values()) ended.abort();
   }
 
@@ -107,7 +111,12 @@ export class SessionQueues {
     const { id, queue, max = 1, wait_ms: waitMs = 0, lock_ms: lockMs = null, worker = address } = frame;
     await requireCaughtUp(engine);
     const { queues } = this.#host.services();
-    const jobs = await queues.receive(queue, { max, waitMs, lockMs, worker, running: frame.running, signal }, engine);
+    const source: ReservableQueues = {
+      receive: (name, wanted) => queues.receive(name, wanted, engine),
+      reserve: (name, wanted) => queues.reserve(name, wanted),
+    };
+    const options = { max, waitMs, lockMs, worker, running: frame.running, signal };
+    const { jobs, isReserved } = await this.#reserve.receive(source, queue, options);
     const receipts = jobs.map(({ receipt }) => receipt);
     const returnJobs = () => void (jobs.length > 0 && queues.returnJobs(queue, receipts));
     try {
@@ -118,7 +127,8 @@ export class SessionQueues {
         return this.#connection.sendJson({ t: "jobs", id, jobs: [] });
       }
       this.#checkUnsent();
-      this.#connection.send(`{"t":"jobs","id":${JSON.stringify(id)},"jobs":[${texts.join(",")}]}`, returnJobs);
+      const head = `{"t":"jobs","id":${JSON.stringify(id)}${isReserved ? ',"reserved":true' : ""}`;
+      this.#connection.send(`${head},"jobs":[${texts.join(",")}]}`, returnJobs);
     } catch (error) {
       returnJobs();
       throw error;

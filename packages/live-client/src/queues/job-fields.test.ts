@@ -3,12 +3,12 @@ import { httpProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { ProblemError } from "../problem-error.ts";
 import { HungHandlers } from "./hung-handlers.ts";
-import { jobKey, parseJobs, wireAcknowledgement } from "./job-json.ts";
+import { jobKey, parseReceived, wireAcknowledgement } from "./job-json.ts";
 import { addDelayMs, receiveRequest } from "./options.ts";
 import { isTransient } from "./retry.ts";
 
 const COMMON = '"topic":"jobs","partition":2,"timestamp":900,"headers":[["h","1"]],"delivery_count":4,"lock_ms":5000';
-const JOBS = parseJobs(`{"jobs":[
+const { jobs: JOBS } = parseReceived(`{"jobs":[
   {"receipt":"r1","offset":11,${COMMON},"key":"k","value":{"id":9007199254740993},"encoding":"json"},
   {"receipt":"r2","offset":12,${COMMON},"key_b64":"/w==","value":"a\\"b","encoding":"text","alone":true},
   {"receipt":"r3","offset":13,${COMMON},"key":null,"value":null,"tombstone":true,"schema_fault":"unknown"}

@@ -6,31 +6,40 @@ import { itemSlices, memberSlices } from "../json-slices.ts";
 import { storedJson } from "../stored-json.ts";
 import type { Acknowledgement, Job } from "./queue-types.ts";
 
-export function parseJobs<Value>(response: string): Job<Value>[] {
-  const jobs = memberSlices(response, 0).get("jobs");
+export interface Received<Value> {
+  readonly jobs: readonly Job<Value>[];
+  /** The server had locked the jobs in advance, so the response did not wait for earlier accepts (WK15). */
+  readonly isReserved?: boolean;
+}
+
+export function parseReceived<Value>(response: string): Received<Value> {
+  const members = memberSlices(response, 0);
+  const jobs = members.get("jobs");
   if (jobs === undefined)
     throw new Error("the response has no jobs field; another service may be listening at this URL");
-  return itemSlices(jobs, 0).map((json) => {
-    const job = JSON.parse(json) as api.Job;
-    const { topic, partition, offset, receipt, value, encoding = "json" } = job;
-    const text = encoding === "json" ? storedJson(memberSlices(json, 0), "value") : (value as string);
-    return {
-      topic,
-      partition,
-      offset,
-      timestampMs: job.timestamp,
-      key: job.key_b64 ?? job.key ?? null,
-      keyBase64: job.key_b64 !== undefined,
-      headers: job.headers as Job["headers"],
-      value: (encoding === "json" ? parseValue(text) : value) as Value,
-      text: job.tombstone === true ? null : text,
-      encoding,
-      receipt,
-      deliveryCount: job.delivery_count,
-      lockMs: job.lock_ms,
-      ...definedFields({ schemaError: job.schema_fault, runsAlone: job.alone }),
-    };
-  });
+  return { jobs: itemSlices(jobs, 0).map(parseJob<Value>), isReserved: members.get("reserved") === "true" };
+}
+
+function parseJob<Value>(json: string): Job<Value> {
+  const job = JSON.parse(json) as api.Job;
+  const { topic, partition, offset, receipt, value, encoding = "json" } = job;
+  const text = encoding === "json" ? storedJson(memberSlices(json, 0), "value") : (value as string);
+  return {
+    topic,
+    partition,
+    offset,
+    timestampMs: job.timestamp,
+    key: job.key_b64 ?? job.key ?? null,
+    keyBase64: job.key_b64 !== undefined,
+    headers: job.headers as Job["headers"],
+    value: (encoding === "json" ? parseValue(text) : value) as Value,
+    text: job.tombstone === true ? null : text,
+    encoding,
+    receipt,
+    deliveryCount: job.delivery_count,
+    lockMs: job.lock_ms,
+    ...definedFields({ schemaError: job.schema_fault, runsAlone: job.alone }),
+  };
 }
 
 /** The same for every delivery of a job. The timestamp distinguishes the records of a recreated topic. */

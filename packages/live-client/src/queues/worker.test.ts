@@ -112,6 +112,27 @@ test("WK13 a receive accompanies the accepts, and its jobs start once those are 
   expect([s.receives.length, s.handlers.length, s.accepted]).toEqual([2, 4, ["a", "b"]]);
 });
 
+test("WK15 reserved jobs start before a bounded number of accepts is confirmed, and a stop awaits those", async () => {
+  const s = new Scenario();
+  const confirmation = Promise.withResolvers<object>();
+  s.isOrdered = true;
+  s.respond = () => confirmation.promise;
+  for (let offset = 0; offset <= 201; offset++) {
+    const jobs = [{ receipt: `r${offset}`, offset, lock_ms: 30_000 }];
+    s.receives.at(-1)!.resolve(JSON.stringify({ reserved: true, jobs }));
+    await tick();
+    expect(s.handlers).toHaveLength(Math.min(offset + 1, 201));
+    if (offset < 201) await s.finish(offset);
+  }
+  void s.worker.stop();
+  await tick();
+  expect([s.accepted.length, s.isClosed]).toEqual([0, false]);
+  confirmation.resolve({});
+  await tick();
+  await s.finish(201);
+  expect([s.accepted.length, s.isClosed]).toEqual([202, true]);
+});
+
 test.each<[unknown, object]>([
   [new Error("down"), { reason: "down" }],
   [new TypeError(), { reason: "TypeError" }],

@@ -1,10 +1,10 @@
-/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13). */
+/** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13, WK15). */
 import { isProblem } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
 import { notifyAll } from "../notify-listeners.ts";
 import { HungHandlers } from "./hung-handlers.ts";
-import { jobKey, parseJobs } from "./job-json.ts";
+import { jobKey, parseReceived, type Received } from "./job-json.ts";
 import { type JobHost, JobRun } from "./job-run.ts";
 import { checkInteger, receiveRequest, TIMER_MS_MAX } from "./options.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
@@ -17,6 +17,8 @@ const WAIT_MS = 20_000;
 const RELEASE_MS = 2_000;
 /** A job that has run this long no longer keeps others waiting, because it may never end (WK10). */
 const ISOLATION_MS = 300_000;
+/** Beyond the slots (WK15). */
+const UNCONFIRMED_ACCEPTS_MAX = 200;
 
 type Options<Value> = Omit<WorkerOptions<Value>, "url">;
 
@@ -47,7 +49,7 @@ class Worker<Value> {
   readonly #runs = new Set<JobRun<Value>>();
   /** The latest run of each job, which ends after the earlier ones. */
   readonly #slots = new Map<string, { readonly run: JobRun<Value>; readonly ended: Promise<void> }>();
-  /** Runs that only wait for the confirmation of their accept. Each still has a slot, which a new job can reserve. */
+  /** Runs that only wait for the confirmation of their accept. Each still has a slot, which a new job can claim. */
   readonly #accepting = new Map<JobRun<Value>, Promise<void>>();
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
@@ -102,9 +104,9 @@ class Worker<Value> {
   }
 
   async #fill(freeSlots: number): Promise<void> {
-    const jobs = await this.#receive(freeSlots);
-    for (const job of jobs ?? []) this.#start(job);
-    if (jobs !== null && !jobs.some(({ runsAlone }) => runsAlone)) return;
+    const received = await this.#receive(freeSlots);
+    for (const job of received?.jobs ?? []) this.#start(job, received?.isReserved === true);
+    if (received !== null && !received.jobs.some(({ runsAlone }) => runsAlone)) return;
     for (let runs = this.#recentRuns(); runs.length > 0; runs = this.#recentRuns()) {
       const timer = setTimeout(() => this.#wake(), runs[0]!.startMs + ISOLATION_MS - performance.now());
       await this.#runEnded();
@@ -119,14 +121,14 @@ class Worker<Value> {
   }
 
   /** Null if the next job must run alone. */
-  async #receive(max: number): Promise<readonly Job<Value>[] | null> {
+  async #receive(max: number): Promise<Received<Value> | null> {
     const { signal } = this.#stopping;
     const request = receiveRequest({ ...this.#options, max, waitMs: WAIT_MS });
     const backoff = new Backoff(Math.random);
     let reportedType: string | undefined;
     do
       try {
-        return parseJobs(await this.#request(request, signal));
+        return parseReceived(await this.#request(request, signal));
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof ProblemError && isProblem(error.problem, "worker-busy")) return null;
@@ -135,7 +137,7 @@ class Worker<Value> {
         reportedType = error.problem.type;
       }
     while (await pause(backoff.nextMs(), signal));
-    return [];
+    return { jobs: [] };
   }
 
   #request(request: ReceiveRequest, signal: AbortSignal): Promise<string> {
@@ -143,14 +145,14 @@ class Worker<Value> {
     return this.#host.calls.receive({ ...request, ...running }, signal);
   }
 
-  #start(job: Job<Value>): void {
+  #start(job: Job<Value>, isReserved: boolean): void {
     const key = jobKey(job);
     const previous = this.#slots.get(key);
     if (previous?.run.adopt(job) === true) return;
     const run = new JobRun(this.#host, job);
     this.#runs.add(run);
     if (this.#hasTimedOut) run.abandon();
-    const ended = run.run(previous?.ended ?? this.#reserveSlot(job)).finally(() => {
+    const ended = run.run(previous?.ended ?? this.#claimSlot(job, isReserved)).finally(() => {
       this.#accepting.delete(run);
       this.#runs.delete(run);
       if (this.#slots.get(key)?.run === run) this.#slots.delete(key);
@@ -168,11 +170,15 @@ class Worker<Value> {
     this.#wake();
   }
 
-  /** If no slot is free, returns the promise that a new job must wait for. */
-  #reserveSlot({ runsAlone }: Job<Value>): Promise<unknown> | undefined {
+  /**
+   * If no slot is free, returns the promise that a new job must wait for. The server has read the accepts that preceded
+   * the job's receive, and stores them even if this worker crashes. A reserved job therefore need not wait for them.
+   */
+  #claimSlot({ runsAlone }: Job<Value>, isReserved: boolean): Promise<unknown> | undefined {
     if (runsAlone) return Promise.all(this.#accepting.values());
     const [oldest] = this.#accepting;
-    if (!oldest || this.#slots.size + this.#accepting.size < (this.#options.concurrency ?? 1)) return undefined;
+    const limit = (this.#options.concurrency ?? 1) + (isReserved ? UNCONFIRMED_ACCEPTS_MAX : 0);
+    if (!oldest || this.#slots.size + this.#accepting.size < limit) return undefined;
     this.#accepting.delete(oldest[0]);
     return oldest[1];
   }

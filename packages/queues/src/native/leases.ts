@@ -11,6 +11,7 @@ import {
   QUEUE_TAG,
   type QueueFetch,
   type QueueFetched,
+  type SettleAction,
   type ShareFetchRequest,
   type ShareFetchResponsePartitionData,
   tagJson,
@@ -38,6 +39,8 @@ export interface Demand extends Omit<ReceiveOptions, "waitMs"> {
   readonly bytesMax: number;
   /** The receive has no job yet, so it takes one of any size. */
   readonly isEmpty: boolean;
+  /** The worker has not requested these jobs yet (SP25). */
+  readonly isReserved?: boolean;
 }
 
 export interface PartitionError extends LeaderError {
@@ -48,6 +51,8 @@ export interface Acquired {
   readonly jobs: readonly ReceivedJob[];
   readonly bytes: number;
   readonly errors: readonly PartitionError[];
+  /** No job has an ordinary lock, which a 0.6.0 broker grants instead, and which an extension leaves. */
+  readonly isReserved: boolean;
 }
 
 interface Fetched {
@@ -73,11 +78,19 @@ export class Leases {
     const deadline = performance.now() + SKIPPING_MS;
     const jobs: ReceivedJob[] = [];
     let [bytes, gapsAhead, order, isFull] = [0, 0, partitions, false];
+    let isReserved = true;
+    const { worker, running } = demand;
+    const terms = {
+      worker,
+      lockMs: demand.lockMs,
+      isShared: running !== undefined,
+      ...(demand.isReserved && { isReserved: true }),
+    };
     for (;;) {
       const leaseId = newLeaseId();
       const { rows, errors, lockMs } = await this.#fetch(
         order,
-        { type: "receive", worker: demand.worker, lockMs: demand.lockMs, isShared: demand.running !== undefined },
+        { type: "receive", ...terms },
         {
           memberId: leaseId,
           maxRecords: Math.min(QUEUE_LIMITS.recordsMax, demand.max - jobs.length + gapsAhead),
@@ -86,6 +99,7 @@ export class Leases {
       );
       const settlements: Promise<unknown>[] = [];
       let hasGaps = false;
+      isReserved &&= rows.every((row) => row.isReserved === true && row.isUnconfirmed !== true);
       for (const { at, data, stateEpoch, deliveryCountLimit = Infinity } of rows) {
         const { topic, topicId, partition } = at;
         for (const found of acquiredOffsets(keyOf(topicId, partition), data, { queue: this.#queue, topicId })) {
@@ -121,7 +135,7 @@ export class Leases {
       // Until they are settled, these offsets count against the limit of jobs in flight.
       if (settlements.length > 0) await waitAtMost(SETTLE_WAIT_MS, Promise.all(settlements));
       const isDone = !hasGaps || isFull || jobs.length === demand.max;
-      if (isDone || demand.signal.aborted || performance.now() >= deadline) return { jobs, bytes, errors };
+      if (isDone || demand.signal.aborted || performance.now() >= deadline) return { jobs, bytes, errors, isReserved };
       const last = rows.at(-1)!.at;
       order = [last, ...partitions.filter((at) => at !== last)];
     }
@@ -134,9 +148,18 @@ export class Leases {
     return { hasJobs: rows.length > 0, errors };
   }
 
-  async returnJobs(receipts: readonly string[]): Promise<void> {
+  returnJobs(receipts: readonly string[]): Promise<void> {
+    return this.#settleAll(receipts, { type: "return" });
+  }
+
+  /** Makes reserved jobs count as delivered (SP25). */
+  confirmJobs(receipts: readonly string[]): Promise<void> {
+    return this.#settleAll(receipts, { type: "extend", lockMs: null, isConfirmation: true });
+  }
+
+  async #settleAll(receipts: readonly string[], action: SettleAction): Promise<void> {
     const valid = receipts.flatMap((text) => decodeReceipt(this.#queue, text) ?? []);
-    await Promise.all(valid.map((receipt) => this.#settler.settle(this.#queue, receipt, { type: "return" })));
+    await Promise.all(valid.map((receipt) => this.#settler.settle(this.#queue, receipt, action)));
   }
 
   async #fetch(

@@ -10,7 +10,7 @@ import {
 import { waitAtMost } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
-import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
+import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions, Reservation } from "../backend.ts";
 import { failedAcknowledgement, invalidReceipt, tooLong } from "../problems.ts";
 import type { Defer } from "./batcher.ts";
 import { Leases } from "./leases.ts";
@@ -51,6 +51,10 @@ export class NativeBackend implements QueueBackend {
       this.#receivers.set(target.queue, receiver);
     }
     return receiver.receive(target, options);
+  }
+
+  async reserve(queue: string, options: ReceiveOptions): Promise<Reservation | null> {
+    return (await this.#receivers.get(queue)?.reserve(options)) ?? null;
   }
 
   acknowledge(queue: string, acknowledgements: readonly Acknowledgement[]): Promise<AcknowledgementResult[]> {
