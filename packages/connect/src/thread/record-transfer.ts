@@ -30,56 +30,60 @@ export interface EncodedRecords {
   readonly topics: readonly string[];
   /** Each record's key, value and header values, concatenated. */
   readonly bytes: Uint8Array;
-  /** Per record: topic, partition, offset, timestamp, sizes of key and value (-1: none), number of headers. */
+  /**
+   * Per record: topic, partition, offset, timestamp, sizes of key and value (-1: none) and number of headers, and then
+   * the key and size of each header. Topics and header keys are indexes into their lists.
+   */
   readonly numbers: Float64Array;
-  /** The headers of all records, in order. */
-  readonly headers: readonly EncodedHeader[];
+  /** Distinct header keys. */
+  readonly headerKeys: readonly string[];
 }
 
-interface EncodedHeader {
-  readonly key: string;
-  /** The value's length, or -1 for null. */
-  readonly size: number;
-}
-
-const NUMBERS = 7;
+const RECORD_NUMBERS = 7;
+const HEADER_NUMBERS = 2;
 const NONE: readonly RawHeader[] = [];
 
 export function encodeForTransfer(records: readonly RawRecord[]): EncodedRecords {
-  const bytes = new Uint8Array(sizeOf(records));
-  const numbers = new Float64Array(records.length * NUMBERS);
+  const { sizeBytes, headerCount } = sizeOf(records);
+  const bytes = new Uint8Array(sizeBytes);
+  const numbers = new Float64Array(records.length * RECORD_NUMBERS + headerCount * HEADER_NUMBERS);
   const topics = new Map<string, number>();
-  const headers: EncodedHeader[] = [];
+  const headerKeys = new Map<string, number>();
   let at = 0;
+  let next = 0;
   const put = (part: Uint8Array | null): number => {
     if (part === null) return -1;
     bytes.set(part, at);
     at += part.length;
     return part.length;
   };
-  for (const [index, record] of records.entries()) {
-    let topic = topics.get(record.topic);
-    if (topic === undefined) topics.set(record.topic, (topic = topics.size));
-    const from = index * NUMBERS;
-    numbers[from] = topic;
-    numbers[from + 1] = record.partition ?? -1;
-    numbers[from + 2] = record.offset;
-    numbers[from + 3] = record.timestampMs;
-    numbers[from + 4] = put(record.key);
-    numbers[from + 5] = put(record.value);
-    numbers[from + 6] = record.headers.length;
-    for (const { key, value } of record.headers) headers.push({ key, size: put(value) });
+  for (const record of records) {
+    numbers[next++] = indexIn(topics, record.topic);
+    numbers[next++] = record.partition ?? -1;
+    numbers[next++] = record.offset;
+    numbers[next++] = record.timestampMs;
+    numbers[next++] = put(record.key);
+    numbers[next++] = put(record.value);
+    numbers[next++] = record.headers.length;
+    for (const { key, value } of record.headers) {
+      numbers[next++] = indexIn(headerKeys, key);
+      numbers[next++] = put(value);
+    }
   }
-  return { count: records.length, topics: [...topics.keys()], bytes, numbers, headers };
+  return { count: records.length, topics: [...topics.keys()], bytes, numbers, headerKeys: [...headerKeys.keys()] };
 }
 
-function sizeOf(records: readonly RawRecord[]): number {
-  let size = 0;
+const indexIn = (names: Map<string, number>, name: string) => names.get(name) ?? names.getOrInsert(name, names.size);
+
+function sizeOf(records: readonly RawRecord[]): { readonly sizeBytes: number; readonly headerCount: number } {
+  let sizeBytes = 0;
+  let headerCount = 0;
   for (const { key, value, headers } of records) {
-    size += (key?.length ?? 0) + (value?.length ?? 0);
-    for (const header of headers) size += header.value?.length ?? 0;
+    sizeBytes += (key?.length ?? 0) + (value?.length ?? 0);
+    headerCount += headers.length;
+    for (const header of headers) sizeBytes += header.value?.length ?? 0;
   }
-  return size;
+  return { sizeBytes, headerCount };
 }
 
 export function transferOf({ bytes, numbers }: EncodedRecords): readonly Transferable[] {
@@ -87,33 +91,33 @@ export function transferOf({ bytes, numbers }: EncodedRecords): readonly Transfe
 }
 
 /** The returned keys and values are views of the transferred buffer. */
-export function decodeTransferred({ count, topics, bytes, numbers, headers }: EncodedRecords): RawRecord[] {
-  let at = 0;
-  let header = 0;
+export function decodeTransferred({ count, topics, bytes, numbers, headerKeys }: EncodedRecords): RawRecord[] {
+  const { buffer } = bytes;
+  let at = bytes.byteOffset;
+  let next = 0;
   const take = (size: number): Uint8Array | null => {
     if (size < 0) return null;
     at += size;
-    return bytes.subarray(at - size, at);
+    return new Uint8Array(buffer, at - size, size);
   };
-  const takeHeaders = (length: number): readonly RawHeader[] =>
-    length === 0
-      ? NONE
-      : Array.from({ length }, () => {
-          const { key, size } = headers[header++]!;
-          return { key, value: take(size) };
-        });
+  const takeHeaders = (length: number): readonly RawHeader[] => {
+    if (length === 0) return NONE;
+    const headers: RawHeader[] = [];
+    while (headers.length < length) headers.push({ key: headerKeys[numbers[next++]!]!, value: take(numbers[next++]!) });
+    return headers;
+  };
   const records: RawRecord[] = [];
   for (let index = 0; index < count; index++) {
-    const from = index * NUMBERS;
-    const partition = numbers[from + 1]!;
+    const topic = topics[numbers[next++]!]!;
+    const partition = numbers[next++]!;
     records.push({
-      topic: topics[numbers[from]!]!,
+      topic,
       partition: partition === -1 ? null : partition,
-      offset: numbers[from + 2]!,
-      timestampMs: numbers[from + 3]!,
-      key: take(numbers[from + 4]!),
-      value: take(numbers[from + 5]!),
-      headers: takeHeaders(numbers[from + 6]!),
+      offset: numbers[next++]!,
+      timestampMs: numbers[next++]!,
+      key: take(numbers[next++]!),
+      value: take(numbers[next++]!),
+      headers: takeHeaders(numbers[next++]!),
     });
   }
   return records;
