@@ -1,9 +1,10 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Position } from "../plugin/record.ts";
 import { KafkaError } from "@vitrine/kafka-client";
 import { encodeForTransfer } from "../thread/record-transfer.ts";
 import type { SourceBatch } from "../thread/thread-calls.ts";
 import { runSource } from "./source-loop.ts";
+import { SourceWriter } from "./source-writer.ts";
 import type { TaskRuntime } from "./task-host.ts";
 
 test("CN31 an offset whose write failed is not stored after a newer one", async () => {
@@ -51,4 +52,42 @@ test("CN31 an offset whose write failed is not stored after a newer one", async 
     vi.useRealTimers();
   }
   expect(stored).toEqual([{ at: 2 }]);
+});
+
+test("CN31 one full queue is polled during each write, and a failed write ends the wait for room", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const writes: PromiseWithResolvers<void>[] = [];
+  using write = vi.spyOn(SourceWriter.prototype, "write");
+  write.mockImplementation(async () => {
+    writes.push(Promise.withResolvers());
+    await writes.at(-1)!.promise;
+    return { partitions: new Int32Array(), offsets: new Float64Array() };
+  });
+  const full: SourceBatch = {
+    encoded: { ...encodeForTransfer([]), bytes: new Uint8Array(5 << 20) },
+    offsets: [],
+    read: 0,
+  };
+  let polls = 0;
+  const runtime = {
+    host: { flushEveryMs: 1_000, transactions: null, untilOffsetsRead: async () => undefined },
+    spec: { framework: { source: {}, pipeline: { errors: {} } } },
+    thread: {
+      ended: Promise.withResolvers().promise,
+      calls: { call: async (name: string) => name === "poll" && ++polls <= 10 && full },
+    },
+    counters: {},
+    stopping: new AbortController().signal,
+    isPaused: () => false,
+    onChange: () => () => undefined,
+  } as unknown as TaskRuntime;
+  const failure = runSource(runtime).catch((error: Error) => error.message);
+  await vi.advanceTimersByTimeAsync(0);
+  expect([writes.length, polls]).toEqual([1, 2]);
+  writes[0]!.resolve();
+  await vi.advanceTimersByTimeAsync(0);
+  expect([writes.length, polls]).toEqual([2, 3]);
+  writes[1]!.reject(new Error("rejected"));
+  expect([await failure, writes.length, polls]).toEqual(["rejected", 2, 3]);
 });

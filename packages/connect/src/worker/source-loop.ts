@@ -5,7 +5,7 @@
 import { KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../values/offset-key.ts";
-import { decodeTransferred } from "../thread/record-transfer.ts";
+import { decodeTransferred, type RawRecord } from "../thread/record-transfer.ts";
 import type { RecordLocations, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter } from "./source-writer.ts";
 import { TaskRestart } from "./task-restart.ts";
@@ -40,6 +40,8 @@ class SourceLoop {
   /** Polled, and not written yet. */
   #waiting: SourceBatch[] = [];
   #waitingBytes = 0;
+  /** Resolves when a write takes the waiting batches, or the task has failed. */
+  #taken = Promise.withResolvers<void>();
   #isWriting = false;
   /** When the last write began. */
   #writtenMs = Number.NEGATIVE_INFINITY;
@@ -139,12 +141,16 @@ class SourceLoop {
     this.#runtime.thread.calls.call("interrupt", []).catch(() => undefined);
   }
 
-  /** Blocks only if the queue is full. Batches that arrive during a write share the next one. */
+  get #isFull(): boolean {
+    return this.#waitingBytes > WAITING_BYTES_MAX || this.#waiting.length >= WAITING_MAX;
+  }
+
+  /** Blocks only while the queue is full. Batches that arrive during a write share the next one. */
   async #take(batch: SourceBatch): Promise<void> {
     this.#waiting.push(batch);
     this.#waitingBytes += batch.encoded.bytes.length;
     if (!this.#isWriting) this.#writing = this.#writeAll();
-    if (this.#waitingBytes > WAITING_BYTES_MAX || this.#waiting.length >= WAITING_MAX) await this.#writing;
+    if (this.#isFull) await this.#taken.promise;
   }
 
   /** Never rejects: a failure ends the poll loop. */
@@ -152,24 +158,27 @@ class SourceLoop {
     this.#isWriting = true;
     try {
       while (this.#waiting.length > 0 && this.#failure === null) {
-        await sleep(this.#writtenMs + LINGER_MS - performance.now(), this.#runtime.stopping);
+        if (!this.#isFull) await sleep(this.#writtenMs + LINGER_MS - performance.now(), this.#runtime.stopping);
         this.#writtenMs = performance.now();
         const batches = this.#waiting;
         this.#waiting = [];
         this.#waitingBytes = 0;
+        this.#taken.resolve();
+        this.#taken = Promise.withResolvers<void>();
         await this.#write(batches);
       }
     } catch (error) {
       this.#failure ??= error as Error;
       this.#interrupt();
     }
+    if (this.#failure !== null) this.#taken.resolve();
     this.#isWriting = false;
   }
 
   async #write(batches: readonly SourceBatch[]): Promise<void> {
     const { thread, counters, host, spec } = this.#runtime;
     for (const { read } of batches) counters.read += read;
-    const records = batches.flatMap(({ encoded }) => decodeTransferred(encoded));
+    const records = ([] as RawRecord[]).concat(...batches.map(({ encoded }) => decodeTransferred(encoded)));
     const offsets = new Map(
       batches.flatMap((batch) => batch.offsets.map((offset) => [offsetKey(offset[0]), offset] as const)),
     );
