@@ -122,8 +122,10 @@ class SinkLoop {
     const waiting = this.#consumer.withoutGone(this.#waiting);
     // Between two calls the task may be paused, or lose a partition.
     const recordsMax = spec.framework.sink["consumer.override.max.poll.records"];
-    const given = waiting.slice(0, recordsMax);
-    this.#waiting = waiting.slice(recordsMax);
+    // Equal parts, because the next fetch runs during the last one: 6,000 records are not split into 5,000 and 1,000.
+    const count = Math.ceil(waiting.length / Math.ceil(waiting.length / recordsMax));
+    const given = waiting.slice(0, count);
+    this.#waiting = waiting.slice(count);
     counters.lag = this.#unread + this.#waiting.length;
     if (given.length === 0) return;
     const topicIds = this.#topicIds;
