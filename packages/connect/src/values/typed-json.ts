@@ -29,7 +29,7 @@ export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
     return JSON.stringify(value);
   const valid = checked(schema, value, options.defaults, digits);
   if (digits !== undefined && schema.type === "float64") return digits;
-  return written(schema, valid, options);
+  return written(traits, valid, options);
 }
 
 /** Whether `jsonOf` would write some part of the schema's values in another form. */
@@ -38,8 +38,9 @@ function hasOwnForm({ hasPairs, hasFloat32, hasDecimal, hasTime }: Traits, optio
   return hasPairs || hasFloat32 || (hasTime && options.isoTimes === true);
 }
 
-function written(schema: Schema | undefined, value: ConnectValue, options: JsonOptions, digits?: string): string {
-  if (schema === undefined || value === null || !hasOwnForm(traitsOf(schema), options)) return digits ?? jsonOf(value);
+function written(traits: Traits | undefined, value: ConnectValue, options: JsonOptions, digits?: string): string {
+  if (traits === undefined || value === null || !hasOwnForm(traits, options)) return digits ?? jsonOf(value);
+  const { schema, items, keys, values, fields } = traits;
   const text = readableText(schema, value, options);
   if (text !== null) return isDecimal(schema) ? text : `"${text}"`;
   if (schema.type === "float32" && typeof value === "number") return jsonOf(shortestFloat32(value));
@@ -47,16 +48,18 @@ function written(schema: Schema | undefined, value: ConnectValue, options: JsonO
   if (value instanceof Uint8Array)
     return schema.name === DECIMAL && options.numericDecimals ? decimalText(schema, value) : jsonOf(value);
   if (isList(value))
-    return `[${value.map((item, at) => written(schema.items, item, options, exactDigits(value, String(at)))).join(",")}]`;
-  const { keys, values, fields } = schema;
-  const member = (name: string, of: Schema | undefined) =>
+    return `[${value.map((item, at) => written(items, item, options, exactDigits(value, String(at)))).join(",")}]`;
+  const member = (name: string, of: Traits | undefined) =>
     written(of, ownValue(value, name) ?? null, options, exactDigits(value, name));
-  if (fields !== undefined)
-    return `{${fields.map(({ field, schema: of }) => `${jsonOf(field)}:${member(field, of)}`).join(",")}}`;
+  if (fields !== undefined) {
+    let members = "";
+    for (const { name, prefix, traits: of } of fields) members += prefix + member(name, of);
+    return `{${members}}`;
+  }
   const names = Object.keys(value);
-  if (keys === undefined || keys.type === "string")
+  if (keys === undefined || keys.schema.type === "string")
     return `{${names.map((name) => `${jsonOf(name)}:${member(name, values)}`).join(",")}}`;
-  const key = (name: string) => written(keys, checked(keys, mapKey(name), options.defaults), options);
+  const key = (name: string) => written(keys, checked(keys.schema, mapKey(name), options.defaults), options);
   return `[${names.map((name) => `[${key(name)},${member(name, values)}]`).join(",")}]`;
 }
 
@@ -68,7 +71,14 @@ function mapKey(name: string): ConnectValue {
   }
 }
 
+/** A schema, with all that is the same for each of its values. */
 interface Traits {
+  readonly schema: Schema;
+  readonly items: Traits | undefined;
+  readonly keys: Traits | undefined;
+  readonly values: Traits | undefined;
+  /** `prefix` precedes the field's value in JSON: `"id":` for the first field, `,"total":` for a later one. */
+  readonly fields: readonly { readonly name: string; readonly prefix: string; readonly traits: Traits }[] | undefined;
   /** `JSON.stringify` correctly writes every value that fits the schema. */
   readonly isPlain: boolean;
   readonly hasDecimal: boolean;
@@ -84,13 +94,22 @@ const TRAITS = new WeakMap<Schema, Traits>();
 function traitsOf(schema: Schema): Traits {
   let traits = TRAITS.get(schema);
   if (traits !== undefined) return traits;
-  const { type, items, keys, values, fields = [] } = schema;
-  const inner = [items, keys, values, ...fields.map((field) => field.schema)].flatMap((of) =>
-    of ? [traitsOf(of)] : [],
-  );
-  const hasPairs = (keys !== undefined && keys.type !== "string") || inner.some((of) => of.hasPairs);
+  const { type } = schema;
+  const [items, keys, values] = [schema.items, schema.keys, schema.values].map((of) => of && traitsOf(of));
+  const fields = schema.fields?.map(({ field: name, schema: of }, at) => ({
+    name,
+    prefix: `${at === 0 ? "" : ","}${jsonOf(name)}:`,
+    traits: traitsOf(of),
+  }));
+  const inner = [items, keys, values, ...(fields ?? []).map((field) => field.traits)].filter((of) => !!of);
+  const hasPairs = (keys !== undefined && keys.schema.type !== "string") || inner.some((of) => of.hasPairs);
   const isUntyped = (type === "array" && items === undefined) || (type === "map" && values === undefined);
   traits = {
+    schema,
+    items,
+    keys,
+    values,
+    fields,
     isPlain: type !== "bytes" && !isUntyped && !hasPairs && inner.every((of) => of.isPlain),
     hasDecimal: isDecimal(schema) || inner.some((of) => of.hasDecimal),
     hasTime: isTime(schema) || inner.some((of) => of.hasTime),
