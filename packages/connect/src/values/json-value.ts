@@ -79,6 +79,8 @@ function hasRoundedFraction(text: string): boolean {
 /** Scanning every record with a regular expression costs half as much as parsing it; `indexOf` costs almost nothing. */
 function hasLongFractionAt(character: "." | "-", text: string): boolean {
   for (let at = text.indexOf(character); at !== -1; at = text.indexOf(character, at + 1)) {
+    // Most hyphens are in dates and UUIDs, and follow no `e` or `E`.
+    if (character === "-" && (text.charCodeAt(at - 1) | 0x20) !== 0x65) continue;
     LONG_FRACTION.lastIndex = at;
     if (LONG_FRACTION.test(text)) return true;
   }
