@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { objectOf, ownValue } from "./index.ts";
+import { objectFactory, objectOf, ownValue } from "./index.ts";
 
 const INHERITED = [
   "constructor",
@@ -22,6 +22,7 @@ test("an object has exactly the given properties, whatever their names", async (
         expect(ownValue(object, name)).toBe(at);
       }
       if (!held.includes(other)) expect(object[other]).toBeUndefined();
+      expect(Object.entries(objectFactory(held)((at) => at))).toEqual(Object.entries(object));
       // The properties survive a JSON round trip, although JSON.parse creates an object with a prototype.
       const parsed = JSON.parse(JSON.stringify(object)) as Record<string, number>;
       expect(Object.keys(parsed).toSorted()).toEqual(held.toSorted());

@@ -1,6 +1,6 @@
 /** Converts tuples to structs. A value that does not fit its field changes the schema of that record only (IO55). */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { LruMap, objectOf } from "@vitrine/core";
+import { LruMap, objectFactory } from "@vitrine/core";
 import { labelOf } from "../../jdbc/field-type.ts";
 import { unavailableValue } from "../../unavailable-value.ts";
 import { type Tuple, UNCHANGED } from "../database/pgoutput.ts";
@@ -44,6 +44,7 @@ export class RowFormat {
   readonly #fields: readonly Field[];
   readonly #options: RowOptions;
   readonly #schema: Schema;
+  readonly #newRow: ReturnType<typeof objectFactory>;
   /** By the fields that differ, so that converters see the same schema object again. */
   readonly #variants = new LruMap<string, RowFormat>(VARIANTS_MAX);
   readonly #hiddenTypes = new WeakMap<Schema, readonly string[]>();
@@ -51,6 +52,7 @@ export class RowFormat {
   constructor(fields: readonly Field[], options: RowOptions) {
     this.#fields = fields;
     this.#options = options;
+    this.#newRow = objectFactory(fields.map(({ name }) => name));
     this.#schema = {
       type: "struct",
       name: options.name,
@@ -82,7 +84,8 @@ export class RowFormat {
   }
 
   #row(tuple: Tuple | null): Row | null {
-    return tuple && objectOf(this.#fields.map((field) => [field.name, valueOf(field, tuple[field.index])]));
+    const fields = this.#fields;
+    return tuple && this.#newRow((at) => valueOf(fields[at]!, tuple[fields[at]!.index]));
   }
 
   #variant(tuples: readonly Tuple[]): RowFormat {
