@@ -79,3 +79,19 @@ test.each(["DROP TABLE p", "TRUNCATE p1"])("%s after the snapshot's moment cause
   await db.run(PARTITIONED);
   await expect(read({}, null, statement)).rejects.toBeInstanceOf(RetriableError);
 });
+
+test("a failure of the rows that are read ahead is thrown when they are due", async () => {
+  await db.run(tables("t"), "INSERT INTO t VALUES (2), (3)");
+  const settings = {
+    "snapshot.fetch.size": "1",
+    "snapshot.select.statement.overrides": "public.t",
+    "snapshot.select.statement.overrides.public.t": "SELECT 6 / (3 - id) AS id FROM t",
+  };
+  const client = await db.open(settings);
+  await beginSnapshot(client, null);
+  const snapshot = readSnapshot(client, { ...contextOf(settings), publication: null, position });
+  expect((await snapshot.next()).value).toMatchObject([{ sourceOffset: { snapshot: true } }]);
+  // It follows the fetch, which fails while nothing waits for it.
+  await expect(client.query("SELECT")).rejects.toMatchObject({ code: "25P02" });
+  await expect(snapshot.next()).rejects.toMatchObject({ code: "22012" });
+});

@@ -113,8 +113,9 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
     if (own !== undefined && where !== "") select = `SELECT * FROM (${own.trimEnd().replace(/;$/, "")}\n) own${where}`;
     await client.query(`DECLARE vitrine_snapshot NO SCROLL CURSOR FOR ${select}`);
     const text = `FETCH ${config["snapshot.fetch.size"]} FROM vitrine_snapshot`;
-    for (let isFirst = true; ; isFirst = false) {
-      const { rows, fields } = await client.query<(string | null)[]>({ text, rowMode: "array" });
+    const fetchRows = () => client.query<(string | null)[]>({ text, rowMode: "array" });
+    for (let isFirst = true, fetching = fetchRows(); ; isFirst = false) {
+      const { rows, fields } = await fetching;
       // A statement of the user's own may leave rows out.
       if (rows.length === 0 && isFirst && own === undefined) plan.onEmpty?.(qualifiedName(table));
       if (rows.length === 0) break;
@@ -122,6 +123,8 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
       const missing = key.find(({ index }) => sources[index] === -1);
       if (missing !== undefined)
         throw new Error(`the snapshot statement of ${qualifiedName(table)} must select the key ${missing.column}`);
+      // PostgreSQL reads the next rows while these are converted. The task may stop before it asks for them.
+      (fetching = fetchRows()).catch(() => undefined);
       yield { records, rows: rows.map((row) => sources.map((source) => row[source] ?? null)) };
     }
     await client.query("CLOSE vitrine_snapshot");
