@@ -91,6 +91,35 @@ describe("PostgreSQL", () => {
     await database.executeRows((count) => `INSERT INTO t VALUES (ARRAY[${list(count)}])`, rows);
     expect(await db.rows(`SELECT batch[1], cardinality(batch) / ${width} FROM t`)).toEqual(statements);
   });
+
+  const insert = (count: number) =>
+    `INSERT INTO t (v) VALUES ${Array.from({ length: count }, (_, at) => `($${at + 1})`).join()}`;
+
+  test.each([1, 40, 41, 1_000, 2_047])("%d independent rows are written in order", async (length) => {
+    const db = await postgresDatabase(server, "CREATE TABLE t (id serial, v int)");
+    const rows = Array.from({ length }, (_, at) => [at]);
+    await (await open(db.url)).executeRows(insert, rows, true);
+    expect(await db.rows("SELECT v FROM t ORDER BY id")).toEqual(rows.map(String));
+  });
+
+  test.each([0, 500, 999])("a rejection of row %d writes none, and leaves the connection usable", async (bad) => {
+    const db = await postgresDatabase(server, "CREATE TABLE t (v int)");
+    const database = await open(db.url);
+    const rows = Array.from({ length: 1_000 }, (_, at) => [at === bad ? "x" : at]);
+    await expect(database.executeRows(insert, rows, true)).rejects.toMatchObject({ code: "22P02" });
+    await database.executeRows(insert, [[7]], true);
+    expect(await db.rows("SELECT v FROM t")).toEqual(["7"]);
+  });
+
+  test("a repeated statement binds its values for a column's current type (IO45)", async () => {
+    const db = await postgresDatabase(server, "CREATE TABLE t (v real)");
+    const database = await open(db.url);
+    const rows = Array.from({ length: 1_000 }, () => ["0.1"]);
+    await database.executeRows(insert, rows, true);
+    await db.run("TRUNCATE t; ALTER TABLE t ALTER v TYPE float8");
+    await database.executeRows(insert, rows, true);
+    expect(await db.rows("SELECT DISTINCT v FROM t")).toEqual(["0.1"]);
+  });
 });
 
 describe("SQLite", () => {

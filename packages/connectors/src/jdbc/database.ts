@@ -3,6 +3,8 @@ import type { ColumnKind } from "./field-type.ts";
 
 export type SqlValue = null | number | bigint | string | Uint8Array;
 export type SqlRow = readonly SqlValue[];
+/** Returns the SQL for a number of rows. */
+export type RowsStatement = (rowCount: number) => string;
 
 export interface ColumnType {
   /** PostgreSQL: the name of the base type, or of an array's element type. SQLite: the declared type in lower case. */
@@ -60,8 +62,11 @@ export interface Database {
   placeholder(index: number): string;
   /** Returns the number of changed rows. */
   execute(sql: string, values?: SqlRow): Promise<number>;
-  /** Applies the rows in order; `statement` returns the SQL for a number of rows. */
-  executeRows(statement: (rowCount: number) => string, rows: readonly SqlRow[]): Promise<void>;
+  /**
+   * Applies the rows in order. `areIndependent`: no constraint or trigger notices where a statement ends, as a foreign
+   * key does if a row refers to a later one.
+   */
+  executeRows(statement: RowsStatement, rows: readonly SqlRow[], areIndependent?: boolean): Promise<void>;
   query(sql: string, values?: SqlRow): Promise<readonly SqlRow[]>;
   /** Reads a consistent result with bounded memory. One cursor can be open at a time. */
   openCursor(sql: string, values?: SqlRow): Promise<Cursor>;

@@ -1,14 +1,18 @@
 /** PostgreSQL, over one connection. */
 import type { Client, QueryArrayResult } from "pg";
 import type { PostgresAddress } from "./connection-url.ts";
-import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, Table } from "./database.ts";
+import type { Column, ColumnType, Cursor, Database, ListedTable, RowsStatement, SqlRow, Table } from "./database.ts";
 import { qualified } from "./database.ts";
 import type { ColumnKind } from "./field-type.ts";
 import { type Account, connectPostgres } from "./postgres-connection.ts";
+import { executeAll } from "./postgres-statements.ts";
 
 /** Per statement; the protocol counts parameters with 16 bits. */
 const PARAMETERS_MAX = 60_000;
+/** Per round trip. */
 const ROWS_MAX = 1_000;
+/** Per statement. Parsing and planning cost as much as writing, and a small statement is used many times. */
+const INDEPENDENT_ROWS_MAX = 40;
 /** The two keys of a shared advisory lock that marks a cursor's transaction as one that no source need wait for. */
 export const READER_LOCK = "1986622578, 1";
 
@@ -128,13 +132,16 @@ class PostgresDatabase implements Database {
     return (await this.#run(sql, values)).rowCount ?? 0;
   }
 
-  /** Many rows per statement, to save round trips. */
-  async executeRows(statement: (rowCount: number) => string, rows: readonly SqlRow[]): Promise<void> {
+  /** Many rows per round trip. */
+  async executeRows(statement: RowsStatement, rows: readonly SqlRow[], areIndependent = false): Promise<void> {
     const size = Math.min(ROWS_MAX, Math.floor(PARAMETERS_MAX / (rows[0]?.length || 1)));
-    for (let from = 0; from < rows.length; from += size) {
-      const some = rows.slice(from, from + size);
-      await this.#run(statement(some.length), some.flat());
-    }
+    const texts = new Map<number, string>();
+    const statementOf = (some: readonly SqlRow[]) => ({
+      text: texts.getOrInsertComputed(some.length, statement),
+      values: ([] as SqlRow).concat(...some),
+    });
+    for (const some of chunks(rows, size))
+      await executeAll(this.#client, chunks(some, areIndependent ? INDEPENDENT_ROWS_MAX : size).map(statementOf));
   }
 
   async query(sql: string, values: SqlRow = []): Promise<readonly SqlRow[]> {
@@ -205,4 +212,8 @@ function digitsOf(type: string, modifier: number): Pick<ColumnType, "precision" 
   if (type !== "numeric" || modifier < 4) return { precision: null, scale: null };
   // The scale is a signed 11-bit number.
   return { precision: (modifier - 4) >> 16, scale: (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400 };
+}
+
+function chunks(rows: readonly SqlRow[], size: number): SqlRow[][] {
+  return Array.from({ length: Math.ceil(rows.length / size) }, (_, at) => rows.slice(at * size, (at + 1) * size));
 }

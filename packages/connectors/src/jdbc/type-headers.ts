@@ -57,6 +57,7 @@ export function typesFromSchema(schema: Schema): FieldTypes {
 }
 
 export function headerText(headers: readonly ConnectHeader[], name: string): string | null {
+  if (headers.length === 0) return null;
   const value = headers.findLast(({ key }) => key === name)?.value;
   return value instanceof Uint8Array ? Buffer.from(value).toString() : typeof value === "string" ? value : null;
 }

@@ -140,7 +140,7 @@ export class BatchWriter {
   /** Returns the targets by the name that the changes have for them. */
   async #lock(bound: readonly Bound[]): Promise<ReadonlyMap<string, Target>> {
     const { shapes, store } = this.#parts;
-    const truncated = new Set(bound.flatMap(({ change, step }) => (step === null ? change.table : [])));
+    const truncated = new Set(bound.filter(({ step }) => step === null).map(({ change }) => change.table));
     const names = new Set(bound.map(({ change }) => change.table));
     const namesById = Map.groupBy(names, (name) => store.targetOf(shapes.parts(name)));
     const targets = new Map<string, Target>();
@@ -208,14 +208,18 @@ export class BatchWriter {
       if (!options.hasEarlierDefaults) checkNameIsFree(progress, source, change.table);
       // Constraints and triggers would notice the earlier states that a repeat passes through.
       const isRepeatable = !isAppended(step) && step.kept.length === 0 && !step.table.isOrderSensitive;
-      const kind = {
+      const row = {
+        connector,
+        original,
+        source,
+        sentMs,
+        assignedMs: assignedMs(),
         isDelete: step.type === "delete",
         isRepeatable,
         isHistory: change.isHistory,
         isCopy: isRepeatable && step.type === "upsert" && change.event.isChange,
         isSnapshot: change.event.op === "r",
       };
-      const row = { connector, original, source, sentMs, assignedMs: assignedMs(), ...kind };
       const verdict = admitRow(progress, row, options.hasEarlierDefaults);
       if (verdict === "obsolete" || verdict === "repeat") return verdict;
       const { feed } = locate(progress, row);
@@ -238,7 +242,7 @@ export class BatchWriter {
     for (const row of all)
       if (row.isRepeat && row.step.kept.length > 0 && row.step.type === "upsert")
         row.isMissing = !(await rows.exists(row.step, keyOf(row.step)));
-    const missing = new Set(await rows.write(all.flatMap(({ isRepeat, step }) => (isRepeat ? [] : step))));
+    const missing = new Set(await rows.write(all.filter(({ isRepeat }) => !isRepeat).map(({ step }) => step)));
     for (const row of all) row.isMissing ||= missing.has(row.step);
   }
 

@@ -28,8 +28,9 @@ export const DIGITS: FieldType = { kind: "decimal", isArray: false, isEncoded: f
 export const NONE: readonly Cell[] = [];
 
 export function cellsOf(row: Members, types: FieldTypes | null, times: FieldTypes | null = null): readonly Cell[] {
-  const cells = Object.keys(row).map((name): Cell => {
-    const value = ownValue(row, name)!;
+  const values = Object.values(row);
+  const cells = Object.keys(row).map((name, at): Cell => {
+    const value = values[at]!;
     const type = types?.get(name) ?? null;
     const digits = typeof value === "number" ? exactDigits(row, name) : undefined;
     if (digits === undefined) return { name, type, value };

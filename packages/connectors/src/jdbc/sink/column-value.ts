@@ -127,7 +127,8 @@ function isKeptAs(text: string, float: number): boolean {
 
 function floatText(value: Exclude<ConnectValue, null>, round: (number: number) => number): string {
   const text = textOf(value);
-  if (normalizeDecimal(text) === null || isKeptAs(text, round(Number(text)))) return text;
+  const float = round(typeof value === "number" ? value : Number(text));
+  if (float === value || normalizeDecimal(text) === null || isKeptAs(text, float)) return text;
   throw new Error(ROUNDED);
 }
 

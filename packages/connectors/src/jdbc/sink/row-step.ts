@@ -38,9 +38,11 @@ export function rowStep(change: RowChange, record: SinkRecord, table: TargetTabl
     columns.push(column);
     values.push(column.bind(cell, origin));
   }
-  const kept = unavailable
-    .flatMap(({ name }) => table.column(name) ?? [])
-    .filter((one) => one.generated !== "computed");
+  const kept: TargetColumn[] = [];
+  for (const { name } of unavailable) {
+    const column = table.column(name);
+    if (column !== undefined && column.generated !== "computed") kept.push(column);
+  }
   if (type === "upsert" && origin === "json" && columns.length < table.columns.length)
     for (const column of table.columns)
       if (
@@ -79,6 +81,11 @@ const isCleared = (column: TargetColumn) => column.isNullable && !column.hasDefa
 export const keyOf = ({ values, keyCount }: RowStep) => values.slice(0, keyCount);
 
 const keyText = (value: SqlValue) => (value instanceof Uint8Array ? Buffer.from(value).toString("hex") : String(value));
+
+/** Identifies a row among those whose keys have the same columns. */
+export function idInTable(step: RowStep): string {
+  return step.keyCount === 1 ? keyText(step.values[0]!) : rowId(step.table, keyOf(step));
+}
 
 /** Identifies a row among those of all tables. */
 export function rowId(table: TargetTable, key: SqlRow): string {

@@ -1,7 +1,7 @@
 /** Applies changes in order (IO40), and keeps the values that a change does not carry (IO46). */
 import type { Database, SqlRow, SqlValue } from "../database.ts";
 import type { MovedRows, Row } from "./moved-rows.ts";
-import { type RowStep, equalities, keyOf, moveId, nameList, rowId, statementFor } from "./row-step.ts";
+import { type RowStep, equalities, idInTable, keyOf, moveId, nameList, statementFor } from "./row-step.ts";
 import { RecordError } from "./sink-options.ts";
 import type { TargetColumn } from "./table-shapes.ts";
 
@@ -56,7 +56,7 @@ export class RowWriter {
     const statement = (rowCount: number) => statementFor(database, first, rowCount);
     const isOneStatement = database.dialect === "postgresql" && first.type === "upsert";
     for (const rows of isOneStatement ? withDistinctKeys(steps) : [steps.map(({ values }) => values)])
-      await database.executeRows(statement, rows);
+      await database.executeRows(statement, rows, !first.table.isOrderSensitive);
   }
 
   /** false: its row is missing. */
@@ -152,7 +152,7 @@ function haveSameStatement(one: RowStep, other: RowStep): boolean {
 function withDistinctKeys(steps: readonly RowStep[]): SqlRow[][] {
   const groups = [new Map<string, SqlRow>()];
   for (const step of steps) {
-    const id = rowId(step.table, keyOf(step));
+    const id = idInTable(step);
     if (step.table.isOrderSensitive && groups.at(-1)!.has(id)) groups.push(new Map());
     groups.at(-1)!.set(id, step.values);
   }
