@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { SinkRecord, TopicOffset, TopicPartition } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";
 import { TRUNCATE_HEADER } from "@vitrine/core";
+import { partitionRuns } from "./partition-runs.ts";
 
 /** A tombstone is written together with its delete event, so one that has not arrived by then does not exist. */
 const TOMBSTONE_WAIT_MS = 30_000;
@@ -37,14 +38,17 @@ export class Deletions {
   observe(records: readonly SinkRecord[]): void {
     if (this.#behavior !== null) return;
     const arrivedMs = performance.now();
-    for (const record of records) {
-      const id = idOf(record.original);
-      if (record.value.value === null && !this.#repeats.has(record)) {
-        const before = this.#last.get(id)?.record;
-        const isSameKey = before !== undefined && isDeepStrictEqual(before.key.value, record.key.value);
-        this.#repeats.set(record, isSameKey && isDeleteEvent(before));
+    for (const run of partitionRuns(records)) {
+      const id = idOf(run[0]!.original);
+      let before = this.#last.get(id)?.record;
+      for (const record of run) {
+        if (record.value.value === null && !this.#repeats.has(record)) {
+          const isSameKey = before !== undefined && isDeepStrictEqual(before.key.value, record.key.value);
+          this.#repeats.set(record, isSameKey && isDeleteEvent(before!));
+        }
+        before = record;
       }
-      this.#last.set(id, { record, arrivedMs });
+      this.#last.set(id, { record: before!, arrivedMs });
     }
   }
 

@@ -7,6 +7,7 @@ import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { TopicOffset, TopicPartition } from "@vitrine/connect/plugin";
+import { type Located, partitionRuns } from "../partition-runs.ts";
 import type { AppendedFile } from "./appended-file.ts";
 import { readAt } from "./fingerprint.ts";
 import { statFile } from "./found-files.ts";
@@ -46,25 +47,33 @@ export class AppendLog {
   }
 
   /** Completes an interrupted append, and returns the records that the file does not have. */
-  async unwritten<One extends { readonly original: TopicOffset }>(records: readonly One[]): Promise<One[]> {
+  async unwritten<One extends Located>(records: readonly One[]): Promise<One[]> {
     const ranges = (this.#ranges ??= await this.#recover());
-    return records.filter(({ original }) => {
+    const isNew = ({ original }: One) => {
       const range = ranges.get(idOf(original));
       if (range === undefined || original.offset >= range.next) return true;
       if (range.topicId === (original.topicId ?? null) && original.offset >= range.from) return false;
       // The topic was recreated, or its offsets were reset.
       ranges.delete(idOf(original));
       return true;
+    };
+    // Offsets increase within a run, so all that follow a new record are new.
+    const runs = partitionRuns(records).map((run) => {
+      const first = run.findIndex(isNew);
+      return first === -1 ? [] : run.slice(first);
     });
+    return ([] as One[]).concat(...runs);
   }
 
-  /** Appends the bytes of the records with these offsets. */
-  async append(target: AppendedFile, offsets: readonly TopicOffset[], bytes: Uint8Array): Promise<void> {
+  /** Appends the bytes of these records. */
+  async append(target: AppendedFile, records: readonly Located[], bytes: Uint8Array): Promise<void> {
     const ranges = this.#ranges!;
-    for (const at of offsets) {
+    for (const run of partitionRuns(records)) {
+      const at = run[0]!.original;
       const { topicId = null, offset } = at;
       const known = ranges.get(idOf(at));
-      ranges.set(idOf(at), { topicId, from: known?.topicId === topicId ? known.from : offset, next: offset + 1 });
+      const from = known?.topicId === topicId ? known.from : offset;
+      ranges.set(idOf(at), { topicId, from, next: run.at(-1)!.original.offset + 1 });
     }
     this.#ranges = null;
     const file = await statFile(this.#file);

@@ -9,6 +9,8 @@ export class AppendedFile {
   #inode = 0n;
   /** Size and ctime after the last append. If they differ, another program has written to the file. */
   #version = "";
+  /** Started by each append, so that the disk works while the next records are converted. */
+  #syncing: Promise<void> = Promise.resolve();
 
   constructor(path: string) {
     this.#path = path;
@@ -40,20 +42,27 @@ export class AppendedFile {
 
   async append(data: Uint8Array): Promise<void> {
     await this.#handle!.appendFile(data);
-    const { size, ctimeNs } = await this.#handle!.stat({ bigint: true });
-    this.#version = `${size} ${ctimeNs}`;
+    const stats = await this.#handle!.stat({ bigint: true });
+    this.#version = `${stats.size} ${stats.ctimeNs}`;
+    if (!stats.isFile()) return;
+    this.#syncing = this.sync();
+    this.#syncing.catch(() => undefined);
   }
 
   async sync(): Promise<void> {
+    const earlier = this.#syncing;
+    this.#syncing = Promise.resolve();
+    // Linux reports a failed write to only one sync.
+    await earlier;
     await this.#handle?.datasync();
   }
 
   async close(): Promise<void> {
     const handle = this.#handle;
-    this.#handle = null;
     try {
-      await handle?.datasync();
+      await this.sync();
     } finally {
+      this.#handle = null;
       await handle?.close();
     }
   }

@@ -6,6 +6,7 @@ import type {
   SinkTask,
   TopicOffset,
   TopicPartition,
+  ValueForms,
 } from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
 import { cellsOf } from "@vitrine/formats/csv";
@@ -21,7 +22,7 @@ import { characterOf } from "./file-source-settings.ts";
 import { isTransient } from "./found-files.ts";
 
 const HEADER_BYTES_MAX = 64 * 1024;
-const LINE_BREAK = Buffer.from("\n");
+const LINE_FEED = 0x0a;
 
 interface FileSinkConfig extends FormConfig {
   readonly file: string;
@@ -35,6 +36,7 @@ class FileSinkTask implements SinkTask {
   readonly #config: FileSinkConfig;
   readonly #file: AppendedFile;
   readonly #separator: string;
+  readonly #forms: ValueForms;
   readonly #deletions: Deletions;
   /** Set by `start`. */
   #log!: AppendLog;
@@ -45,6 +47,7 @@ class FileSinkTask implements SinkTask {
   constructor(config: FileSinkConfig) {
     this.#config = config;
     this.#separator = characterOf(config["csv.separator.char"])!;
+    this.#forms = formsOf(config);
     this.#file = new AppendedFile(config.file);
     this.#deletions = new Deletions(config["behavior.on.null.values"], "write (a line with null) or ignore");
   }
@@ -80,8 +83,7 @@ class FileSinkTask implements SinkTask {
         await this.#context!.report(record, error as Error);
       }
     }
-    const offsets = unwritten.map(({ original }) => original);
-    if (lines.length > 0) await this.#onFile(() => this.#log.append(this.#file, offsets, joined(lines)));
+    if (lines.length > 0) await this.#onFile(() => this.#log.append(this.#file, unwritten, joined(lines)));
     this.#header = columns;
   }
 
@@ -113,7 +115,7 @@ class FileSinkTask implements SinkTask {
   }
 
   #line(data: SchemaAndValue, columns: readonly string[]): string | Uint8Array {
-    const forms = formsOf(this.#config);
+    const forms = this.#forms;
     switch (this.#config.format) {
       case "lines":
         return exactValue(data, forms);
@@ -134,9 +136,18 @@ class FileSinkTask implements SinkTask {
   }
 }
 
+/** Each line is encoded by itself: one character beyond Latin-1 would double the size of a joined string. */
 function joined(lines: readonly (string | Uint8Array)[]): Uint8Array {
-  if (lines.every((line) => typeof line === "string")) return Buffer.from(`${lines.join("\n")}\n`);
-  return Buffer.concat(lines.flatMap((line) => [typeof line === "string" ? Buffer.from(line) : line, LINE_BREAK]));
+  // A UTF-16 unit takes at most 3 bytes. Memory that is not written costs nothing, unlike a pass that counts the bytes.
+  const sizeMax = lines.reduce((sum, line) => sum + line.length * (typeof line === "string" ? 3 : 1) + 1, 0);
+  const bytes = Buffer.allocUnsafe(sizeMax);
+  let size = 0;
+  for (const line of lines) {
+    if (typeof line !== "string") bytes.set(line, size);
+    size += typeof line === "string" ? bytes.write(line, size) : line.length;
+    bytes[size++] = LINE_FEED;
+  }
+  return bytes.subarray(0, size);
 }
 
 export const fileSink = defineSink({
