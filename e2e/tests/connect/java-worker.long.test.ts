@@ -11,12 +11,12 @@ import { withProgram } from "../../fixtures/connect/connector-servers.ts";
 import { startJavaWorker } from "../../fixtures/connect/java-worker.ts";
 import { startPostgres } from "../../fixtures/connect/other-servers.ts";
 import { debeziumJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { pageText } from "../../fixtures/manual/manual-blocks.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
-import { ROOT } from "../../tools/run-command.ts";
 
 const POLL = { timeout: 40_000, interval: 200 };
 const TEST_MS = 300_000;
-const MANUAL = readFileSync(join(ROOT, "apps/docs/connect/java-worker.md"), "utf8");
+const MANUAL = pageText("connect.md#java-connectors");
 const MANUAL_PROPERTIES = /```properties\n([^`]+)```/.exec(MANUAL)![1]!;
 const MANUAL_CONNECTOR = JSON.parse(/-d '([^']+)'/.exec(MANUAL)![1]!) as Record<string, string>;
 const KAFKA_SAMPLE = [

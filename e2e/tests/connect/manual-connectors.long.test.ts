@@ -17,18 +17,19 @@ import {
 } from "../../fixtures/manual/manual-servers.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { createTopic, json, topicNames } from "../../fixtures/cluster/topics.ts";
-import { PAGE_NAMES, pageText } from "../../fixtures/manual/manual-blocks.ts";
+import { PAGE_NAMES, pageText, sectionsOf } from "../../fixtures/manual/manual-blocks.ts";
 
 type Configuration = Readonly<Record<string, string>>;
 
-/** The JSON blocks with a connector class or transforms, named by page and position: `connector-s3.md 2`. */
-const PRINTED = new Map<string, Configuration>(
-  PAGE_NAMES.flatMap((page) =>
-    Array.from(pageText(page).matchAll(/```json\n([\s\S]*?)```/g), ([, block = ""]) => block)
+/** The JSON blocks with a connector class or transforms, named by page and heading: `connectors.md#file-sink`. */
+const BLOCKS = PAGE_NAMES.flatMap((page) =>
+  [...sectionsOf(pageText(page), "#+")].flatMap(([anchor, text]) =>
+    Array.from(text.matchAll(/```json\n([\s\S]*?)```/g), ([, block = ""]) => block)
       .filter((block) => /"(?:connector\.class|transforms)":/.test(block))
-      .map((block, at) => [`${page} ${at + 1}`, JSON.parse(block) as Configuration] as const),
+      .map((block) => [`${page}#${anchor}`, JSON.parse(block) as Configuration] as const),
   ),
 );
+const PRINTED = new Map<string, Configuration>(BLOCKS);
 
 const ORDER = { id: 7, item: "lamp" };
 const ORDER_LINE = `${JSON.stringify(ORDER)}\n`;
@@ -99,20 +100,20 @@ async function firstObject(block: string, prefix: string): Promise<{ key: string
 
 async function mirrorOrders(): Promise<void> {
   await produce("orders", [{ key: "7", value: ORDER }], servers.west);
-  await run("connector-mirror.md 1");
+  await run("connectors.md#mirrormaker-2");
   await firstRecord("west.orders").toMatchObject({ key: "7", value: ORDER });
 }
 
 /** For each block: its input, and the result that the manual describes. */
 const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
-  async "connect.md 1"(block) {
+  async "connect.md#bad-records-and-dead-letter-queues"(block) {
     await produce("orders", [{ value: ORDER }]);
     await servers.east.fetch("/topics/orders/values", { method: "POST", body: "not JSON" });
     await run(block);
     await fileText("/srv/orders.ndjson").toBe(ORDER_LINE);
     await firstRecord("orders-dead").toMatchObject({ value: "not JSON" });
   },
-  async "connect.md 2"(block) {
+  async "connect.md#with-a-schema-registry"(block) {
     write("/srv/orders.ndjson", ORDER_LINE);
     await run(block);
     await firstRecord("orders", "&value_format=schema").toMatchObject({
@@ -120,60 +121,60 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
       schema: { subject: "orders-value" },
     });
   },
-  async "connect-transforms.md 1"(block) {
+  async "connect.md#transforms"(block) {
     write("/srv/people.ndjson", '{"id":7,"phone":"555-0100"}\n');
     await run(block);
     await firstRecord("people").toMatchObject({ key: '{"id":7}', value: { id: 7, phone: "" } });
   },
-  async "connect-transforms.md 2"(block) {
+  async "connect.md#extractnewrecordstate"(block) {
     await createOrdersTable();
-    await run("connector-postgres-cdc.md 1", block);
+    await run("databases.md#postgresql-cdc-source", block);
     await firstRecord("shop.public.orders").toMatchObject({
       value: { id: 7, total: 12.5, __op: "r", __table: "orders", __deleted: "false" },
     });
   },
-  async "connect-transforms.md 3"(block) {
+  async "connect.md#outbox-eventrouter"(block) {
     await servers.shop.query(`
       CREATE TABLE outbox (id uuid PRIMARY KEY, aggregatetype text, aggregateid text, type text, payload jsonb);
       INSERT INTO outbox VALUES (gen_random_uuid(), 'order', '7', 'OrderCreated', '${JSON.stringify(ORDER)}')`);
-    await run("connector-postgres-cdc.md 1", { "table.include.list": "public\\.outbox" }, block);
+    await run("databases.md#postgresql-cdc-source", { "table.include.list": "public\\.outbox" }, block);
     await firstRecord("outbox.event.order").toMatchObject({ key: "7", value: ORDER });
     expect(JSON.stringify(await recordsOf("outbox.event.order"))).toMatch(/"eventType".*"OrderCreated"/);
   },
-  async "connector-datagen.md 1"(block) {
+  async "connectors.md#datagen"(block) {
     await run(block);
     await firstRecord("orders").toMatchObject({ value: { orderid: 0 } });
   },
-  async "connector-datagen.md 2"(block) {
+  async "connectors.md#custom-schemas"(block) {
     await run(block);
     const sensor: unknown = expect.stringMatching(/^sensor-[1-9]$/);
     await firstRecord("readings").toMatchObject({ key: sensor, value: { sensor } });
   },
-  async "connector-files.md 1"(block) {
+  async "connectors.md#file-source"(block) {
     write("/var/log/app.log", "started\n");
     await run(block);
     await firstRecord("app-log").toMatchObject({ value: "started" });
   },
-  async "connector-files.md 2"(block) {
+  async "connectors.md#read-a-directory"(block) {
     write("/srv/incoming/orders.csv", "id,item\r\n7,lamp\r\n");
     await run(block);
     await firstRecord("orders").toMatchObject({ value: { id: 7, item: "lamp" } });
   },
-  async "connector-files.md 3"(block) {
+  async "connectors.md#file-sink"(block) {
     await produce("orders", [{ value: ORDER }]);
     await run(block);
     await fileText("/srv/orders.ndjson").toBe(ORDER_LINE);
   },
-  async "connector-http.md 1"(block) {
+  async "connectors.md#http-sink"(block) {
     await produce("orders", [{ value: ORDER }]);
     await run(block);
     await eventually(() => servers.webhooks).toContain(`POST /hooks/orders ${JSON.stringify(ORDER)}`);
   },
-  async "connector-http.md 2"(block) {
+  async "connectors.md#http-source"(block) {
     await run(block);
     await firstRecord("orders").toMatchObject({ key: "7", value: API_ORDER });
   },
-  async "connector-jdbc.md 1"(block) {
+  async "databases.md#jdbc-sink"(block) {
     await produce("orders", [
       { key: "8", value: { id: 8, item: "desk" } },
       { key: "8", value: null },
@@ -189,20 +190,20 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
       }
     }).toEqual([ORDER]);
   },
-  async "connector-jdbc.md 2"(block) {
+  async "databases.md#sink-settings"(block) {
     await createOrdersTable();
-    await run("connector-postgres-cdc.md 1");
+    await run("databases.md#postgresql-cdc-source");
     // The test has one database, which is also the target.
     await run(block, { "connection.url": "jdbc:postgresql://127.0.0.1:5432/shop" });
     await rows("SELECT id::int, total FROM shop_public_orders").toEqual([{ id: 7, total: "12.50" }]);
   },
-  async "connector-jdbc.md 3"(block) {
+  async "databases.md#jdbc-source"(block) {
     await createOrdersTable();
     await run(block);
     await firstRecord("polled-orders").toMatchObject({ value: { id: 7, total: 12.5 } });
   },
-  "connector-mirror.md 1": mirrorOrders,
-  async "connector-mirror.md 2"(block) {
+  "connectors.md#mirrormaker-2": mirrorOrders,
+  async "connectors.md#mirror-consumer-groups"(block) {
     await mirrorOrders();
     expect((await servers.west.fetch("/groups/billing/offsets", json("PUT", { orders: { 0: 1 } }))).ok).toBe(true);
     await run(block);
@@ -210,16 +211,16 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
       offsets: { "west.orders": { 0: 1 } },
     });
   },
-  async "connector-mirror.md 3"(block) {
+  async "connectors.md#heartbeats"(block) {
     await run(block);
     await firstRecord("heartbeats").toBeDefined();
   },
-  async "connector-mqtt.md 1"(block) {
+  async "connectors.md#mqtt-source"(block) {
     await (await mqttClient()).publishAsync("sensors/hall/temperature", "21 C", { qos: 1, retain: true });
     await run(block);
     await firstRecord("temperatures").toMatchObject({ key: "sensors/hall/temperature", value: "21 C" });
   },
-  async "connector-mqtt.md 2"(block) {
+  async "connectors.md#mqtt-sink"(block) {
     const received: string[] = [];
     const client = await mqttClient();
     client.on("message", (topic, payload) => received.push(`${topic} ${payload.toString()}`));
@@ -228,7 +229,7 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
     await run(block);
     await eventually(() => received).toContain('devices/lamp/commands {"on":true}');
   },
-  async "connector-postgres-cdc.md 1"(block) {
+  async "databases.md#postgresql-cdc-source"(block) {
     await createOrdersTable();
     await run(block);
     await firstRecord("shop.public.orders").toBeDefined();
@@ -239,23 +240,23 @@ const CHECKS: Readonly<Record<string, (block: string) => Promise<void>>> = {
       { value: null },
     ]);
   },
-  async "connector-redis.md 1"(block) {
+  async "connectors.md#redis-sink"(block) {
     await produce("orders", [{ key: "7", value: ORDER }]);
     await run(block);
     const redis = await redisClient();
     await eventually(() => redis.get("orders:7")).toBe(JSON.stringify(ORDER));
   },
-  async "connector-redis.md 2"(block) {
+  async "connectors.md#redis-stream-source"(block) {
     await (await redisClient()).xAdd("clicks", "*", { page: "/home" });
     await run(block);
     await firstRecord("clicks").toMatchObject({ value: { page: "/home" } });
   },
-  async "connector-s3.md 1"(block) {
+  async "connectors.md#s3"(block) {
     const { key, content } = await firstObject(block, "topics/orders/partition=");
     expect(key).toBe("topics/orders/partition=0/orders+0+0000000000.snappy.parquet");
     expect(content.toString("latin1", 0, 4)).toBe("PAR1");
   },
-  async "connector-s3.md 2"(block) {
+  async "connectors.md#object-names"(block) {
     const { key, content } = await firstObject(block, "topics/orders/dt=");
     expect(key).toMatch(/^topics\/orders\/dt=\d{4}-\d\d-\d\d\/hour=\d\d\/orders\+0\+0000000000.*\.json$/);
     expect(content.toString()).toMatch(/^\{"id":0,"item":"lamp"\}\n/);
@@ -286,7 +287,7 @@ async function reset(): Promise<void> {
 }
 
 test("every configuration in the manual has a check", () => {
-  expect(Object.keys(CHECKS).toSorted()).toEqual([...PRINTED.keys()].toSorted());
+  expect(Object.keys(CHECKS).toSorted()).toEqual(BLOCKS.map(([name]) => name).toSorted());
 });
 
 describeWith(manualServerPrograms(), "the manual's configurations", () => {

@@ -5,9 +5,12 @@ import { expect, test } from "@playwright/test";
 import { TYPE_HEADERS } from "@vitrine/core";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { startFileServer } from "../../fixtures/connect/file-server.ts";
-import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
+import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 
-const [start, ...blocks] = codeBlocks("sql.md");
+const [start] = codeBlocks("sql.md");
+const blocks = ["keep-a-live-total-of-shared-state", "query-a-topic"].flatMap((anchor) =>
+  codeBlocks(`sql.md#${anchor}`),
+);
 const PRINTED_URL = "http://127.0.0.1:8080";
 const WAIT = { timeout: 60_000, intervals: [100] };
 
@@ -23,7 +26,7 @@ test("the SQL tutorial runs as printed", async ({ page }) => {
   test.setTimeout(180_000);
   expect(start!.code).toMatch(/^npx vitrine up --detach --allow-origin \S+\nB=\S+\n$/);
   const html = blocks.find(({ language }) => language === "html")!.code;
-  await using site = await startFileServer(() => html.replace(PRINTED_URL, cluster.url));
+  await using site = await startFileServer(() => html.replaceAll(PRINTED_URL, cluster.url));
   const origin = `http://localhost:${site.port}`;
   await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", origin] });
   const env = { ...process.env, B: cluster.url };
@@ -35,30 +38,42 @@ test("the SQL tutorial runs as printed", async ({ page }) => {
   };
 
   using stack = new DisposableStack();
+  /** Starts a command that keeps running, and returns a function that gives its output so far. */
+  const follow = (code: string) => {
+    const child = spawn("bash", ["-c", `exec ${code}`], { env, stdio: ["ignore", "pipe", "ignore"] });
+    stack.defer(() => child.kill());
+    let output = "";
+    child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+    return async () => output;
+  };
+  const expectPage = (...lines: string[]) => expect(page.locator("li, p")).toHaveText([...lines, "Live"], WAIT);
+
   /** Returns the output of the last query. A query that has ended runs again, as the tutorial advises. */
   let queryOutput = async () => "";
   for (const { language, code } of blocks) {
     if (language === "text") await expect.poll(async () => rowsOf(await queryOutput()), WAIT).toEqual(rowsOf(code));
-    else if (language === "html") await page.goto(`${origin}/index.html`);
-    else if (code.includes("# keeps running")) {
-      const child = spawn("bash", ["-c", `exec ${code}`], { env, stdio: ["ignore", "pipe", "ignore"] });
-      stack.defer(() => child.kill());
-      let output = "";
-      child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
-      queryOutput = async () => output;
-    } else if (/-d ['"]SELECT/.test(code)) queryOutput = () => run(code);
+    else if (language === "html") {
+      await page.goto(`${origin}/index.html`);
+      await expectPage("ada: 160", "grace: 99.9");
+    } else if (code.includes("# keeps running")) queryOutput = follow(code);
+    else if (/-d ['"]SELECT/.test(code)) queryOutput = () => run(code);
     else await run(code);
 
-    if (code.includes("piano"))
-      await expect(page.getByRole("listitem")).toHaveText(["ada: 4235", "linus: 899.9", "grace: 250"], WAIT);
+    if (code.includes("-X PATCH")) await expectPage("grace: 99.9", "ada: 40");
   }
+
+  await expect.poll(follow(printedCommands("sql.md", "/changes")), WAIT).toMatch(/"grace"[^]*event: caught-up/);
+  await run("curl -X PATCH -d '{\"paid\": true}' $B/topics/invoices/keys/i1");
+  await expectPage("grace: 99.9");
+  await run("curl -d 'CREATE TABLE overall AS SELECT 1 AS id, SUM(amount) AS total FROM invoices GROUP BY 1' $B/sql");
+  await expect.poll(() => run("curl -d 'SELECT total FROM overall' $B/sql"), WAIT).toBe('{"TOTAL":259.90}\n');
 
   // A table that follows a database takes its columns from a change event.
   const event = { op: "c", after: { id: 1 }, source: { lsn: 1 }, ts_ms: 1 };
   const headers = { [TYPE_HEADERS.key]: "id=int32", [TYPE_HEADERS.value]: "id=int32" };
   const body = JSON.stringify({ key: { id: 1 }, value: event, headers });
   await cluster.json("/topics/shop.public.orders/records", { method: "POST", body });
-  const examples = ["sql-reference.md", "sql-operations.md"].flatMap(codeBlocks).filter((b) => b.language === "sql");
+  const examples = codeBlocks("sql-reference.md").filter(({ language }) => language === "sql");
   const checked = await cluster.fetch("/sql/check", { method: "POST", body: examples.map((b) => b.code).join("") });
   expect(await checked.json()).toEqual({ errors: [] });
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Guide } from "./guide.ts";
 
 test("concurrent withdrawals do not overdraw the account of the event sourcing guide", async () => {
-  await using guide = await Guide.open("event-sourcing");
+  await using guide = await Guide.open("messaging#event-sourcing");
   await guide.run("retention.ms");
   await guide.run("If-None-Match");
   expect(JSON.parse((await guide.run("If-None-Match")).stdout)).toMatchObject({ status: 412 });

@@ -17,6 +17,8 @@ import { saveImage } from "../../tools/pictures/images.ts";
 const UP_LINE = /^npx vitrine up\b([^#\n]*).*\n/m;
 const RETAKES_PICTURES = process.env["VITRINE_TEST_PICTURES"] !== undefined;
 
+const addressOf = (name: string) => name.replace(/^[^#]+/, "$&.md");
+
 export interface GuideOptions {
   /** What the reader changes in every block, such as a port or a path. The cluster's addresses are always replaced. */
   readonly replace?: Readonly<Record<string, string>>;
@@ -51,7 +53,10 @@ export class Guide {
     this.#stack = stack;
   }
 
-  /** Starts a cluster on free ports, with the options of the page's `npx vitrine up` line. */
+  /**
+   * Starts a cluster on free ports, with the options of the guide's `npx vitrine up` line. `name` is a page, or one of
+   * its sections, as in `analytics#web-analytics`.
+   */
   static async open(name: string, options: GuideOptions = {}): Promise<Guide> {
     await using stack = new AsyncDisposableStack();
     const dir = mkdtempSync(join(tmpdir(), "vitrine-guide-"));
@@ -59,10 +64,10 @@ export class Guide {
     const project = new UserProject(join(dir, "project"), await writeCommands(join(dir, "bin"), options));
     if (options.beforeStart) {
       await options.beforeStart.prepare(project);
-      await project.run(printedCommands(`${name}.md`, options.beforeStart.block));
+      await project.run(printedCommands(addressOf(name), options.beforeStart.block));
     }
 
-    const printed = replaced(UP_LINE.exec(printedCommands(`${name}.md`, "npx vitrine up"))![1]!, options.replace);
+    const printed = replaced(UP_LINE.exec(printedCommands(addressOf(name), "npx vitrine up"))![1]!, options.replace);
     const args = printed.split(" ").filter((arg) => arg !== "" && arg !== "--detach");
     const cluster = stack.use(await startCluster({ args, cwd: project.dir, dataDir: join(project.dir, "data") }));
     stack.defer(() => project.stopAll([]));
@@ -72,8 +77,11 @@ export class Guide {
 
   /** The page's only block in `language` that contains `text`, without the line that started the cluster. */
   block(text: string, language = "sh"): string {
-    const found = codeBlocks(`${this.#name}.md`).filter((one) => one.language === language && one.code.includes(text));
-    if (found.length !== 1) throw new Error(`${this.#name}.md has ${found.length} ${language} blocks with ${text}`);
+    const found = codeBlocks(addressOf(this.#name)).filter(
+      (one) => one.language === language && one.code.includes(text),
+    );
+    if (found.length !== 1)
+      throw new Error(`${addressOf(this.#name)} has ${found.length} ${language} blocks with ${text}`);
     return this.localized(found[0]!.code);
   }
 
@@ -122,7 +130,7 @@ export class Guide {
     if (!RETAKES_PICTURES) return;
     const page = typeof subject === "string" ? await this.#openConsole(subject) : subject;
     await prepare?.(page);
-    saveImage(`guide-${this.#name}`, await page.screenshot({ animations: "disabled" }));
+    saveImage(`guide-${this.#name.split("#").at(-1)}`, await page.screenshot({ animations: "disabled" }));
   }
 
   async #openConsole(path: string): Promise<Page> {

@@ -13,7 +13,7 @@ withProgram("postgres", (program) => {
   test("the page follows the database, and says when it does not", { timeout: 300_000 }, async () => {
     await using postgres = await startPostgres(program);
     const [port] = await freePorts(1);
-    await using guide = await Guide.open("live-figure", {
+    await using guide = await Guide.open("from-a-database#a-live-figure-from-a-database", {
       replace: { "5173": String(port) },
       env: {
         PGHOST: "127.0.0.1",

@@ -31,7 +31,7 @@ function generatedLines(batch: number): string {
 describeWith(installed("syslog-ng", ["/usr/sbin"]), "the log aggregation guide", ({ path: syslogNg }) => {
   describeWith(findPython(), "compared with DuckDB", ({ program }) => {
     test("the errors of an old log are complete after a broker kill and a retention check", async () => {
-      await using guide = await Guide.open("log-aggregation", { programs: { "syslog-ng": syslogNg } });
+      await using guide = await Guide.open("analytics#log-aggregation", { programs: { "syslog-ng": syslogNg } });
       const { project, cluster } = guide;
       const append = (batch: number) => appendFileSync(join(project.dir, "access.log"), generatedLines(batch));
       const reference = (query: string) => duckdbRows(program, project.dir, `${REQUESTS} ${query}`);

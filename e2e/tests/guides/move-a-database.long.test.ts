@@ -23,7 +23,7 @@ withProgram("postgres", (program) => {
     };
     const [old, target] = [await openDatabase(), await openDatabase()];
     const tools = ["psql", "pg_dump", "pgbench"].map((name) => [name, join(dirname(realpathSync(program)), name)]);
-    await using guide = await Guide.open("move-a-database", {
+    await using guide = await Guide.open("from-a-database#move-a-database", {
       programs: Object.fromEntries(tools),
       replace: {
         "DB_PORT=5432 DB_USER=shop": `DB_PORT=${old.port} DB_USER=vitrine`,

@@ -35,7 +35,7 @@ function received(...runs: readonly Shell[]): unknown[][] {
 
 describeWith(findPython(), "the publish and subscribe guide", ({ program }) => {
   test("both services receive every order in key order, through a restart and a broker kill", async () => {
-    await using guide = await Guide.open("publish-subscribe", { programs: { python3: program } });
+    await using guide = await Guide.open("messaging#publish-and-subscribe", { programs: { python3: program } });
     const { project } = guide;
     const publish = async (batch: number) => {
       if (batch > 0) project.write("orders.csv", generatedOrders(batch));
@@ -71,7 +71,7 @@ describeWith(findPython(), "the publish and subscribe guide", ({ program }) => {
   });
 
   test("the Python producer and the command line choose the same partition for every key", async () => {
-    await using guide = await Guide.open("publish-subscribe", { programs: { python3: program } });
+    await using guide = await Guide.open("messaging#publish-and-subscribe", { programs: { python3: program } });
     const { project } = guide;
     await guide.run("cat > orders.csv");
     const keys = Array.from({ length: 30 }, (_, at) => `customer-${at}`);

@@ -28,7 +28,7 @@ describeWith(findProgram("postgres"), "the stream processing guide", ({ path }) 
   test("the exported totals equal PostgreSQL's own, through kills of a broker and the SQL server", async () => {
     await using postgres = await startPostgres(path);
     const database = `postgresql://127.0.0.1:${postgres.port}/postgres?user=vitrine&password=secret`;
-    await using guide = await Guide.open("stream-processing", {
+    await using guide = await Guide.open("analytics#stream-processing", {
       replace: { [PRINTED_DATABASE]: database },
       env: { DB: database },
       programs: { psql: join(dirname(realpathSync(path)), "psql") },

@@ -21,7 +21,7 @@ interface StoredViews {
 describeWith(findPython(), "the web analytics guide", ({ program }) => {
   test("the open dashboard counts each page view once, through a broker kill", async () => {
     const [port] = await freePorts(1);
-    await using guide = await Guide.open("web-analytics", { replace: { 5173: String(port) } });
+    await using guide = await Guide.open("analytics#web-analytics", { replace: { 5173: String(port) } });
     const { cluster, project } = guide;
     const site = `http://localhost:${port}`;
     await guide.run("CREATE TABLE");

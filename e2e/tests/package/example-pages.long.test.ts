@@ -47,7 +47,10 @@ test("the dashboard continues after its server-rendered records", { timeout: INS
     );
     return cluster.json("/topics/tills/records", { method: "POST", body: JSON.stringify(records) });
   };
-  const commands = printedCommands("examples.md", "next build").replace("5173", String(nextPort)).trim().split("\n");
+  const commands = printedCommands("messaging.md#example-applications", "next build")
+    .replace("5173", String(nextPort))
+    .trim()
+    .split("\n");
   await examples.run(commands.slice(0, -1).join("\n"));
   await examples.start(commands.at(-1)!).prints("Ready");
   await createTopic(cluster, "tills", { partitions: 3 });
@@ -82,7 +85,7 @@ test("the token stream survives a reload and a broker kill, and shows when it ha
   const writer = examples.start("node answer.mjs mine");
   writer.child.stdin.write("one ");
   await eventually(shown).toEqual(["Writing", "one "]);
-  await examples.run(printedCommands("examples.md", "answer.mjs"));
+  await examples.run(printedCommands("messaging.md#example-applications", "answer.mjs"));
 
   writer.child.stdin.write("two ");
   await page.reload();

@@ -171,7 +171,7 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
       expect(response.headers.get("access-control-allow-origin")).toMatch(/^(\*|http:\/\/localhost:5173)$/);
       expect(await response.text()).toContain(text);
     }
-    const examples = printedCommands("examples.md", "cp -R");
+    const examples = printedCommands("messaging.md#example-applications", "cp -R");
     expect(examples.startsWith(start!.code)).toBe(true);
     const store = `B=${gateway} sh metrics.sh store metrics.db`;
     await user().run(examples.slice(start!.code.length) + store);

@@ -1,16 +1,20 @@
 /** `vitrine/streams` as users install it, and the examples of its manual. */
-import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { buildLibrary } from "@vitrine/app-vitrine/build-library";
 import { expect, test } from "vitest";
 import { followPage } from "../../fixtures/browser/follow-page.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
-import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
+import { codeBlocks, pageText } from "../../fixtures/manual/manual-blocks.ts";
 import type { UserProject } from "../../fixtures/manual/user-project.ts";
 import { ROOT, runCommand } from "../../tools/run-command.ts";
 
 const SERVER_PACKAGE = /^(?:broker|coordinators|metadata|raft|replication|storage|http-[a-z]+)$/;
 const TSC_FLAGS = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 --lib esnext --types node";
+/** The names of `shop.mts` that the excerpts after it use. */
+const EXCERPTS_PREAMBLE = `import { KafkaStreams, QueryableStoreTypes } from "vitrine/streams";
+import { topology } from "./shop-topology.mts";
+const config = { applicationId: "shop", bootstrapServers: "127.0.0.1:9092" };
+declare const app: KafkaStreams;`;
 
 const examplesOf = (page: string) => codeBlocks(page).flatMap(({ language, code }) => (language === "ts" ? code : []));
 
@@ -38,9 +42,12 @@ export function testStreamsPackage(current: () => UserProject): void {
   });
 
   test("all streams examples have valid types, and so does a CommonJS program", async () => {
-    const files = new Map(examplesOf("streams.md").map((code) => [/^\/\/ (\S+)/.exec(code)![1]!, code]));
+    const { named = [], excerpts = [] } = Object.groupBy(examplesOf("streams.md"), (code) =>
+      code.startsWith("// ") ? "named" : "excerpts",
+    );
+    const files = new Map(named.map((code) => [/^\/\/ (\S+)/.exec(code)![1]!, code]));
+    files.set("excerpts.mts", [EXCERPTS_PREAMBLE, ...excerpts.map((code) => `{\n${code}}`)].join("\n"));
     files.set("operators.mts", programOf("streams-operators.md"));
-    files.set("operations.mts", programOf("streams-operations.md"));
     files.set("word-count.cts", files.get("word-count.mts")!.replace("await ", "void "));
     for (const [name, code] of files) current().write(name, code);
     const flags = [...TSC_FLAGS.split(" "), "--allowImportingTsExtensions"];
@@ -53,8 +60,7 @@ export function testStreamsPackage(current: () => UserProject): void {
     const script = `new (require("vitrine/streams").KafkaStreams)(null, { "?": 1 })`;
     const { stderr } = await current().run(`node -e '${script}'`, 1);
     const accepted = /^TopologyError: unknown setting \?; the settings are (.*)$/m.exec(stderr)![1]!.split(", ");
-    const page = readFileSync(join(ROOT, "apps/docs/streams/streams-operations.md"), "utf8");
-    const table = page.split(/^## /m).find((section) => section.startsWith("Settings\n"))!;
+    const table = pageText("streams.md#settings");
     const listed = table.match(/^\| `[^|]+/gm)!.flatMap((cell) => cell.match(/\w+/g)!);
     expect(listed.toSorted()).toEqual(accepted.toSorted());
   });

@@ -159,7 +159,7 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     await cluster.fetch("/topics/orders/records", { method: "POST", body: JSON.stringify(records) });
     const PATH = `${dirname(program)}${delimiter}${process.env["PATH"]}`;
     const env = { ...process.env, PATH, B: new URL(cluster.url).origin };
-    const commands = printedCommands("sql-operations.md", "duckdb");
+    const commands = printedCommands("sql.md", "duckdb");
     const { stdout } = await promisify(execFile)("sh", ["-ec", commands], { cwd, env });
     expect(stdout).toMatch(/ada\W+item-1198\W+1198\W+grace\W+item-1199\W+1199\W+$/);
   });

@@ -5,7 +5,7 @@ import { waitFor } from "../../../fixtures/cluster/cluster.ts";
 import { type OtherServer, startPostgres } from "../../../fixtures/connect/other-servers.ts";
 import { CHANGES, RUNS, SETUP } from "./workload.ts";
 
-const MANUAL_PAGE = new URL("../../../../apps/docs/connect/connector-postgres-cdc.md", import.meta.url);
+const MANUAL_PAGE = new URL("../../../../apps/docs/connect/databases.md", import.meta.url);
 
 /** Runs each statement in its own transaction and returns the rows of the last. */
 export async function execute(server: OtherServer, ...statements: readonly string[]): Promise<unknown[]> {
