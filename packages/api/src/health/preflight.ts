@@ -326,4 +326,4 @@ function listed<Item>(items: readonly Item[], name: (item: Item) => string): str
 /** Shown when a broker is removed whose directory stays on its host. */
 export const CREDENTIALS_WARNING =
   "Removal revokes nothing: the cluster secret, certificates and admin password on the broker's host still give full " +
-  'access. Erase its directory. If you cannot, follow "Replace the credentials" in operate/hosts.md of the manual.';
+  'access. Erase its directory. If you cannot, follow "Replace the credentials" in operate/security.md of the manual.';
