@@ -75,7 +75,7 @@ test("ND4 a secured directory without cluster.json starts again with the file fr
   expect([code, stderr]).toEqual([1, expect.stringContaining("cluster.json is missing")]);
 
   const clusterId = /of cluster (\S+), which last ran with security\./.exec(stderr)![1];
-  const template = JSON.parse(codeBlocks("recovery.md", "json")[0]!) as object;
+  const template = JSON.parse(codeBlocks("backup.md", "json")[0]!) as object;
   writeFileSync(file, JSON.stringify({ ...template, clusterId, brokers: [1], voters: [1] }));
   await using cluster = await startCluster({ dataDir });
   expect((await fetch(`${cluster.url}/topics`)).status).toBe(401);
