@@ -99,9 +99,7 @@ test("XC22 the manual's statement makes a query of an earlier release exactly-on
       expect(await client.queries()).toMatchObject([{ metrics: { processingGuarantee } }]);
     });
   await expectSum(2, "at_least_once");
-  await client.run(
-    /`(ALTER SYSTEM 'processing.*?)`/.exec(read("../../../apps/docs/reference/earlier-upgrades.md"))![1]!,
-  );
+  await client.run(/`(ALTER SYSTEM 'processing.*?)`/.exec(read("../../../apps/docs/operate/upgrades.md"))![1]!);
   await expectSum(2, "exactly_once_v2");
   await click(3);
   await expectSum(5, "exactly_once_v2");
