@@ -1,7 +1,7 @@
 /**
  * `pnpm conformance` runs librdkafka's test suite against Vitrine, or against Apache Kafka with --peer kafka, and
  * prints one line per test. A full run, or one with --write, records the results and updates
- * apps/docs/reference/conformance.md. The exit code is 1 if a test that passes against Apache Kafka does not pass.
+ * apps/docs/reference/compatibility.md. The exit code is 1 if a test that passes against Apache Kafka does not pass.
  */
 import { parseArgs } from "node:util";
 import { join } from "node:path";

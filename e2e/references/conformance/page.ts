@@ -1,4 +1,4 @@
-/** Generates the manual's conformance page: the totals of both targets, and each exception with its reason. */
+/** Generates the manual's conformance section: the totals of both targets, and each exception with its reason. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { markdownTable, replaceSection } from "../../tools/docs/marked-section.ts";
@@ -8,7 +8,7 @@ import { type RecordedResult, recordedResults } from "./records.ts";
 import { type Variant, VARIANTS } from "./run-suite.ts";
 import type { Verdict } from "./verdict.ts";
 
-export const PAGE_FILE = join(ROOT, "apps/docs/reference/conformance.md");
+const PAGE_FILE = join(ROOT, "apps/docs/reference/compatibility.md");
 
 export interface Recorded {
   readonly vitrine: readonly RecordedResult[];

@@ -1,6 +1,6 @@
 /**
  * Runs a subset of librdkafka's test suite against three brokers, with one test here for each of its tests. For the
- * full suite and Apache Kafka's results, see `pnpm conformance` and apps/docs/reference/conformance.md. Skipped without
+ * full suite and Apache Kafka's results, see `pnpm conformance` and the manual's Compatibility page. Skipped without
  * a C compiler.
  */
 import { join } from "node:path";

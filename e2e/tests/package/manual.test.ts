@@ -6,7 +6,7 @@ import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PAGE_FILES as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
 import { FINDINGS } from "../../references/conformance/findings.ts";
-import { conformancePage, PAGE_FILE as CONFORMANCE, recorded, unexplained } from "../../references/conformance/page.ts";
+import { conformancePage, recorded, unexplained } from "../../references/conformance/page.ts";
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../../tools/docs/compatibility.ts";
 import { commandsPage, PAGE_FILE as COMMANDS } from "../../tools/docs/commands.ts";
 import { metricsPage, PAGE_FILE as METRICS } from "../../tools/docs/metrics.ts";
@@ -52,8 +52,8 @@ test("the published figures match e2e/bench/results.ndjson (pnpm bench --write w
   expect(readme).toBe(renderReadme(readme, readResults()));
 });
 
-test("conformance.md matches the recorded results (pnpm conformance --page writes it) and explains each exception", () => {
-  const page = readFileSync(CONFORMANCE, "utf8");
+test("compatibility.md has the recorded conformance results (pnpm conformance --page) and explains each exception", () => {
+  const page = readFileSync(COMPATIBILITY, "utf8");
   expect(page).toBe(conformancePage(page, recorded(), FINDINGS));
   expect(unexplained(recorded(), FINDINGS)).toEqual([]);
 });
