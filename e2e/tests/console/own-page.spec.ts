@@ -47,7 +47,7 @@ test("an EventSource resumes after its server stops and starts again", async ({ 
   // Firefox stops reconnecting after a refused connection, so it needs the manual's function.
   const follow =
     browserName === "firefox"
-      ? codeBlocks("live.md").find(({ code }) => code.startsWith("function follow"))!.code
+      ? codeBlocks("http-consume.md").find(({ code }) => code.startsWith("function follow"))!.code
       : 'const follow = (url, show) => new EventSource(url + "?offset=earliest").addEventListener("records", show);';
   const args = ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`];
   await using own = await startCluster({ args });
@@ -159,10 +159,4 @@ test("PC13 eight tabs without WebSockets all write, and get each other's records
     await expect(tab.getByRole("paragraph")).toContainText(`#${index}`);
   }
   for (const tab of tabs) await expect(tab.getByRole("paragraph")).toHaveText("start#0#1#2#3#4#5#6#7");
-});
-
-test("the manual matches the example files", () => {
-  const manual = readFileSync(join(ROOT, "apps/docs/http/your-own-page.md"), "utf8");
-  for (const name of ["orders.html", "map.html", "style.css"])
-    expect(manual, name).toContain(`\n${example(name)}\`\`\`\n`);
 });

@@ -1,4 +1,4 @@
-/** Runs the commands of apps/docs/http/http-commands.md as printed, in order, against a real cluster. */
+/** Runs the commands by subject of apps/docs/http/curl.md as printed, in order, against a real cluster. */
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -155,26 +155,22 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     expect(await isListening(page.gateway)).toBe(false);
   });
 
-  test("Your own page and Examples start as printed", async () => {
-    const [start, ...rest] = codeBlocks("your-own-page.md");
-    // The writes with curl, the command that reads them, and its output.
-    const curlAt = rest.findIndex(({ code }) => code.startsWith("curl"));
-    const { gateway } = await followPage(user(), [start!, ...rest.slice(curlAt, curlAt + 3)]);
+  test("the example applications start as printed, and their origin may load the client", async () => {
+    const [start, copy] = printedCommands("messaging.md", "cp -R").split(/(?=^cp -R)/m);
+    const { gateway } = await followPage(user(), [{ language: "sh", code: start! }]);
     const origin = "http://localhost:5173";
     for (const [path, text] of [
       ["/client.js", "connect"],
       ["/stores.js", "latestStore"],
       ["/queues.js", "openQueue"],
-      ["/topics/board/records", "Calzone"],
+      ["/topics/board", "compact"],
     ] as const) {
       const response = await fetch(gateway + path, { headers: { origin } });
       expect(response.headers.get("access-control-allow-origin")).toMatch(/^(\*|http:\/\/localhost:5173)$/);
       expect(await response.text()).toContain(text);
     }
-    const examples = printedCommands("messaging.md#example-applications", "cp -R");
-    expect(examples.startsWith(start!.code)).toBe(true);
     const store = `B=${gateway} sh metrics.sh store metrics.db`;
-    await user().run(examples.slice(start!.code.length) + store);
+    await user().run(copy + store);
     expect((await fetch(`${gateway}/topics/metrics`)).status).toBe(200);
   });
 
@@ -271,8 +267,8 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
 });
 
 // It follows the measurement of the size, because its cluster writes its compile cache into the installation.
-test("The browser client works as printed", async () => {
-  await followPage(projects.get(TARBALL)!, codeBlocks("browser-client.md"));
+test("The scripts of the browser client reference work as printed", async () => {
+  await followPage(projects.get(TARBALL)!, codeBlocks("browser-reference.md"));
 });
 
 test("the build has LF line endings although git is set to convert them, and lists the bundled packages", () => {

@@ -1,4 +1,4 @@
-/** The guide "Feeds and shared state" as printed. Only the ports differ, and the workspace stands in for npm. */
+/** The examples of web-apps.md and browser-reference.md. Only the ports differ, and the workspace stands in for npm. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -11,13 +11,14 @@ import { UserProject } from "../../fixtures/manual/user-project.ts";
 import { freePorts } from "../../fixtures/system/free-ports.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
-const GUIDE = "feeds-and-state.md";
+const GUIDE = "web-apps.md";
 const CLIENT = "packages/live-client/src";
-/** By the name in the first line. A block without one fails here, so the guide has no example that is left out. */
+/** The examples that name their file in the first line. */
 const FILES = new Map(
-  codeBlocks(GUIDE)
-    .filter(({ language }) => language !== "sh")
-    .map(({ code }) => [/^(?:\/\/|<!--) (\w+\.\w+)/.exec(code)![1]!, code]),
+  [GUIDE, "browser-reference.md"].flatMap(codeBlocks).flatMap(({ code }) => {
+    const name = /^(?:\/\/|<!--|#) (\w+\.\w+)/.exec(code)?.[1];
+    return name === undefined ? [] : [[name, code] as const];
+  }),
 );
 
 let project: UserProject;
@@ -28,12 +29,13 @@ test.beforeAll(async () => {
   const [port] = await freePorts(1);
   site = `http://localhost:${port}`;
   project = new UserProject(mkdtempSync(join(tmpdir(), "vitrine-guide-")), dirname(process.execPath));
-  const [up, ...commands] = printedCommands(GUIDE, "vitrine up").replace("5173", String(port)).split("\n");
+  project.write("init.yaml", FILES.get("init.yaml")!);
+  const [up] = printedCommands(GUIDE, "vitrine up").replace("5173", String(port)).split("\n");
   cluster = await startCluster({
     ephemeral: true,
+    cwd: project.dir,
     args: ["--brokers", "1", ...up!.split(" --detach ")[1]!.split(" ")],
   });
-  for (const command of commands.filter((line) => line.startsWith("npx vitrine"))) await runVitrine(command);
   for (const [name, code] of FILES) project.write(name, code.replaceAll("http://127.0.0.1:8080", cluster.url));
   installPackages();
   project.start(`exec node node_modules/vite/bin/vite.js --port ${port} --strictPort`);
@@ -56,7 +58,7 @@ function installPackages(): void {
   emitDeclarations([`${CLIENT}/browser.ts`, `${CLIENT}/react.ts`], join(modules, "vitrine/types"));
   const exports = { "./*": { types: `./types/${CLIENT}/*.d.ts`, default: "./*.js" } };
   project.write("node_modules/vitrine/package.json", JSON.stringify({ name: "vitrine", type: "module", exports }));
-  for (const entry of ["browser", "react"])
+  for (const entry of ["browser", "react", "queues"])
     project.write(`node_modules/vitrine/${entry}.js`, `export * from "${join(ROOT, CLIENT, entry)}.ts";`);
   project.write("package.json", "{}");
 }
@@ -72,7 +74,7 @@ const write = (topic: string, records: object[]) =>
 const valuesOf = async <Value>(topic: string) =>
   (await cluster.json<{ records: { value: Value }[] }>(`/topics/${topic}/latest`)).records.map(({ value }) => value);
 
-test("the requests at the start create, change, read and delete a key", async () => {
+test("the curl requests create, change, read and delete a key", async () => {
   const requests = printedCommands(GUIDE, "-X PATCH").replaceAll("localhost:8080", new URL(cluster.url).host);
   const { stdout } = await project.run(requests.replaceAll("curl ", "curl -fsS --noproxy '*' "));
   expect(stdout).toContain('{"title":"No VPN","votes":0,"owner":"ann"}'.repeat(2));
@@ -170,6 +172,59 @@ test("overlapping calls never leave an owner without a slot, and a sweep frees e
   expect(counts).toMatchObject({ withoutSlot: 0, unused: 0 });
 });
 
+test("the total follows the page's and the worker's changes, and the worker stops at a signal", async ({ page }) => {
+  await write("tickets", [{ key: "t0", value: { title: "No coffee", votes: 2, owner: "ann" } }]);
+  await page.goto(`${site}/#ann`);
+  await expect(region(page, "Workload")).toHaveText("Liveann: 1 assigned, 2 votes");
+  for (const name of ["Create", "Vote", "Take"]) await click(page, name);
+  await expect(region(page, "Workload")).toHaveText("Liveann: 2 assigned, 3 votes");
+
+  await click(page, "Escalate");
+  const backend = project.start("exec node backend.mjs");
+  await expect(region(page, "Tickets")).toContainText("Printer jam: 1 votes, lead");
+  await expect(region(page, "Workload")).toHaveText("Liveann: 1 assigned, 2 voteslead: 1 assigned, 1 votes");
+  await click(page, "Delete");
+  await expect(region(page, "Workload")).toHaveText("Liveann: 1 assigned, 2 votes");
+  backend.signalGroup("SIGTERM");
+  expect(await backend.closed, backend.stderr()).toMatchObject({ code: 0 });
+});
+
+test("a group member continues after the records that its earlier run has processed", async () => {
+  for (const [offset, text] of ["first", "second"].entries()) {
+    await project.run(`node send.mjs ${text}`);
+    const member = project.start("exec node archive.mjs");
+    await member.prints("archived:");
+    member.signalGroup("SIGINT");
+    expect(await member.closed, member.stderr()).toMatchObject({ code: 0 });
+    expect(member.stdout()).toContain('assigned: {"chat":[0]}\n');
+    expect(member.stdout().match(/^archived.*/gm)).toEqual([`archived: ${offset} ${text}`]);
+  }
+});
+
+test("the printed page token shows the total and adds a job, but cannot change a ticket", async () => {
+  await using secured = await startCluster({
+    secure: true,
+    cwd: project.dir,
+    args: ["--brokers", "1", "--init", "init.yaml"],
+  });
+  await secured.json("/topics/tickets/keys/t1", { method: "PUT", body: '{"votes":2,"owner":"ann"}' });
+  const body = codeBlocks(GUIDE).find(({ code }) => code.includes('"grants"'))!.code;
+  const { token } = await secured.json<{ token: string }>("/page-tokens", { method: "POST", body });
+  project.write(
+    "visitor.mjs",
+    `import { connect, latestStore, tableStore } from "vitrine/browser";
+     const cluster = connect("${secured.url}", { token: "${token}" });
+     const { rows, error } = await new Promise((resolve) =>
+       tableStore(cluster, "workload").subscribe((table) => (table.rows[0] || table.status === "error") && resolve(table)));
+     await cluster.produce("escalations", { key: "t1", value: { to: "lead" } });
+     const status = await latestStore(cluster, "tickets").delete("t1").catch(({ problem }) => problem.status);
+     console.log(JSON.stringify({ rows, error, status }));
+     cluster.close();`,
+  );
+  const { stdout } = await project.run(`NODE_EXTRA_CA_CERTS='${secured.security.ca_file}' node visitor.mjs`);
+  expect(JSON.parse(stdout)).toMatchObject({ rows: [{ OWNER: "ann", TICKETS: 1, VOTES: 2 }], status: 403 });
+});
+
 test("pages with and without React share the notes and tickets, and one of them takes a ticket", async ({
   context,
 }) => {
@@ -183,25 +238,26 @@ test("pages with and without React share the notes and tickets, and one of them 
     Array.from({ length: 25 }, (_, at) => ({ key: "t1", value: `note ${at}` })),
   );
   const [ann, bob] = [await open("#ann"), await open("#bob")];
-  const [notes, tickets, editor] = [await open("notes.html"), await open("tickets.html"), await open("editor.html")];
+  const plain = await open("plain.html");
   await expect(region(ann, "Tickets")).toHaveText("LiveNo tickets");
 
   await expect(region(bob, "Notes").getByRole("paragraph")).toHaveCount(20);
   await click(bob, "Load earlier");
   await click(ann, "Add note");
   await expect(region(bob, "Notes").getByRole("paragraph")).toHaveCount(26);
-  await expect(notes.locator("pre")).toContainText("note 24\nann called the customer");
+  await expect(plain.locator("#notes")).toContainText("note 24\nann called the customer");
 
   await click(ann, "Create");
-  await expect(tickets.locator("body")).toHaveText("Live t1 Printer jam");
+  await expect(plain.getByRole("status")).toHaveText("Live");
+  await expect(plain.locator("#tickets")).toHaveText("t1 Printer jam");
   await Promise.all([ann, bob].map((page) => page.getByRole("button", { name: "Vote" }).dblclick()));
   for (const page of [ann, bob]) await expect(region(page, "Tickets")).toHaveText("LivePrinter jam: 4 votes, open");
   await Promise.all([click(ann, "Take"), click(bob, "Take")]);
   const outcomes = async () =>
     (await Promise.all([ann, bob].map((page) => page.getByRole("alert").innerText()))).join();
   await expect.poll(outcomes).toMatch(/^(?:It is yours,ann has it|bob has it,It is yours)$/);
-  await click(editor, "Take");
-  await expect(editor.getByRole("alert")).toHaveText("It is not available");
+  await click(plain, "Take");
+  await expect(plain.getByRole("alert")).toHaveText("It is not available");
 
   await click(bob, "Delete");
   await expect(region(ann, "Tickets")).toHaveText("LiveNo tickets");
@@ -209,8 +265,8 @@ test("pages with and without React share the notes and tickets, and one of them 
   await expect(ann.getByRole("alert")).toHaveText("It was deleted");
   await click(ann, "Create");
   await expect(region(bob, "Tickets")).toContainText("open");
-  await click(editor, "Take");
-  await expect(editor.getByRole("alert")).toHaveText("It is yours");
+  await click(plain, "Take");
+  await expect(plain.getByRole("alert")).toHaveText("It is yours");
   await expect(region(ann, "Notes")).toContainText("cy took the ticket");
 
   await runVitrine("npx vitrine topics alter tickets --config max.message.bytes=80");
@@ -220,5 +276,5 @@ test("pages with and without React share the notes and tickets, and one of them 
 
   await cluster.stop();
   await expect(region(ann, "Tickets")).toHaveText("Not current: disconnectedPrinter jam: 0 votes, cy");
-  await expect(tickets.getByRole("status")).toHaveText("Not current: disconnected");
+  await expect(plain.getByRole("status")).toHaveText("Not current: disconnected");
 });
