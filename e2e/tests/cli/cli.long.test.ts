@@ -9,7 +9,7 @@ import { javaProgram } from "../../references/clients/available.ts";
 import { KafkaTools } from "../../references/clients/kafka-tools.ts";
 import { attachTo } from "../../fixtures/cluster/attached.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { installed } from "../../fixtures/manual/installed.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { gatewayPid } from "../../fixtures/system/process-memory.ts";
@@ -59,26 +59,6 @@ async function readWithKafkajs(topic: string, count: number) {
     .toSorted((a, b) => a.partition - b.partition)
     .map(({ partition, key, value, headers, timestamp }) => ({ partition, key, value, headers, timestamp }));
 }
-
-test("the examples of cli.md run as printed", async () => {
-  const cwd = mkdtempSync(join(dir, "page-"));
-  const script = `unset VITRINE_URL\ntrap 'npx vitrine down >&2' EXIT\n${codeBlocks("cli.md", "sh").join("")}`;
-  const { code, stdout, stderr } = await shell(script, cwd);
-  expect(code, stderr).toBe(0);
-  for (const expected of [
-    "Created topic orders (3 partitions, replication factor 1).",
-    /^retention\.ms +86400000 +topic$/m,
-    "Deleted topic scratch.",
-    /key=alice header\.region=EU value=\{"id":1,"total":250\}$/m,
-    "Produced 2 records to people.",
-    "Produced 3 records to orders-copy.",
-    '\n{"cents":9007199254740993}\n',
-    /^billing +Empty +classic +0 /m,
-    /^ID \| TOTAL\n-+\+-+\n +[13] \| +(?:250|120)$/m,
-    "Stopped the cluster",
-  ])
-    expect(stdout).toMatch(expected);
-});
 
 describe("produce", () => {
   test("keys, headers and partitions are those of kafkajs's Java-compatible producer", async () => {

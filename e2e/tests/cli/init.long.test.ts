@@ -24,20 +24,23 @@ function initFile(name: string, content: string | object): string {
   return join(dir, name);
 }
 
+const SECTION = "cli.md#declare-state-at-start-up";
+const printedFile = (part: string) => codeBlocks(SECTION, "yaml").find((code) => code.includes(part))!;
+
 const text = async (url: string, init?: RequestInit) => (await fetch(url, init)).text();
 const values = (url: string, topic: string) => text(`${url}/topics/${topic}/values?limit=10000`);
 
-test("the examples of init.md run as printed", async () => {
-  const [example = ""] = codeBlocks("init.md", "yaml");
+test("the manual's examples run as printed", async () => {
+  const example = printedFile("# init.yaml");
   initFile("init.yaml", example);
-  const { code, stdout, stderr } = await shell(codeBlocks("init.md", "sh").join(""), dir);
+  const { code, stdout, stderr } = await shell(codeBlocks(SECTION, "sh").join(""), dir);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   expect(stdout).toMatch(/^orders +6 .*\npayments +1 .*\n\{"id":1,"total":250\}\nNAME +orders\n.*\nPARTITIONS +6\n/m);
 
   initFile("init.yaml", example.replace("partitions: 6", "partitions: six"));
   const invalid = await run(["up", "--detach", "--port", "0", "--init", "init.yaml"]);
   expect(invalid.code).toBe(1);
-  expect(invalid.stderr).toContain(codeBlocks("init.md", "text")[0]);
+  expect(invalid.stderr).toContain(codeBlocks(SECTION, "text")[0]);
   expect(existsSync(join(dir, "data"))).toBe(false);
 });
 
@@ -180,7 +183,7 @@ async function sqlWarnings(url: string, send = fetch): Promise<string[]> {
 
 test("a failed start, a kill and an edit neither repeat nor lose SQL statements (IN11 IN13 IN14 IN15)", async () => {
   const dataDir = join(dir, "sql");
-  const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", codeBlocks("init.md", "yaml")[1]!)];
+  const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", printedFile("more.sql"))];
   const up = ["up", "--port", "0", "--data-dir", dataDir, ...args];
   const declare = (filter: string, rows: readonly (number | string)[], late = "") =>
     initFile(

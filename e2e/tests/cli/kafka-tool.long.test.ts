@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { startTool } from "../../fixtures/kafka/tool-runner.ts";
 
 let cluster: RunningCluster;
@@ -36,7 +37,7 @@ function file(name: string, text: string): string {
 
 test("the manual's example works", async () => {
   const connection = `${cluster.bootstrapServers} --command-config ${cluster.security.client_properties}`;
-  const script = codeBlocks("kafka-tools.md", "sh")[0]!.replaceAll("localhost:9092", connection);
+  const script = printedCommands("containers.md", "kafka-tool").replaceAll("localhost:9092", connection);
   expect(await cli.shell(script, cluster.dataDir)).toMatchObject({
     code: 0,
     stdout: "Created topic greetings.\nen\thello\n",

@@ -1,16 +1,14 @@
 /** Containers that form one cluster (apps/server/src/container/member/SPEC.md), each in its own network namespace. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { ComposeNetwork } from "../../fixtures/cluster/compose-network.ts";
 import { ContainerHost, namespaces } from "../../fixtures/cluster/container.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
-import { ROOT } from "../../tools/run-command.ts";
+import { pageText } from "../../fixtures/manual/manual-blocks.ts";
 
 type Container = Awaited<ReturnType<ComposeNetwork["start"]>>;
 
-const PAGE = readFileSync(join(ROOT, "apps/docs/start/container-clusters.md"), "utf8");
+const PAGE = pageText("containers.md#clusters-of-containers");
 /** The shared variables, then those of each service. */
 const [SHARED, ...SERVICES] = /```yaml\n(.*?)```/s
   .exec(PAGE)![1]!
