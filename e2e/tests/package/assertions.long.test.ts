@@ -8,6 +8,8 @@ import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { runCommand } from "../../tools/run-command.ts";
 
+const SECTION = "testing-reference.md#assertions-without-sleeps";
+
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const entry = await vitrineEntry();
 const { startVitrine } = (await import(join(dirname(entry), "index.js"))) as typeof Library;
@@ -23,16 +25,21 @@ function shell(script: string) {
   return runCommand("sh", ["-ec", `${setup}\n${script}`]);
 }
 
+async function runExample(text: string): Promise<void> {
+  const { code } = codeBlocks(SECTION).find((block) => block.language === "js" && block.code.includes(text))!;
+  const example = runInThisContext(`async (vitrine, expect) => {${code}}`) as (...names: unknown[]) => Promise<void>;
+  await example(vitrine, expect);
+}
+
 test("the JavaScript example passes", async () => {
-  const source = `async (vitrine, expect) => {${codeBlocks("assertions.md")[0]!.code}}`;
-  await (runInThisContext(source) as (...names: unknown[]) => Promise<void>)(vitrine, expect);
+  await runExample("untilGroupReady");
 });
 
 test.each([
   ["groups wait", '{"id":8}\nGroup billing has caught up.'],
   ["curl", '"value":"/wA="'],
 ])("the example with %s passes", async (text, expected) => {
-  const result = await shell(printedCommands("assertions.md", text));
+  const result = await shell(printedCommands(SECTION, text));
   expect(result).toMatchObject({ exitCode: 0, output: expect.stringContaining(expected) });
 });
 
@@ -77,8 +84,7 @@ test("the example with a schema passes, and only the schema of another subject g
   expect((await fetch(`${vitrine.schemaRegistryUrl}/subjects/payments-value/versions`, init)).ok).toBe(true);
   const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  const source = `async (vitrine, expect) => {${codeBlocks("assertions.md")[1]!.code}}`;
-  await (runInThisContext(source) as (...names: unknown[]) => Promise<void>)(vitrine, expect);
+  await runExample("payments");
   const large = { id: 2n ** 62n, cents: 1 };
   await vitrine.produce("payments", { key: "ada", value: large });
   expect((await vitrine.records("payments")).at(-1)!.value).toEqual(large);

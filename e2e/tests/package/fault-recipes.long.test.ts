@@ -32,18 +32,18 @@ async function outputOf(program: string, args: readonly string[]): Promise<strin
 }
 
 test("the five recipes pass", { timeout: 300_000 }, async () => {
-  const blocks = codeBlocks("faults.md").filter(({ language }) => language === "ts");
+  const blocks = codeBlocks("outages.md#breaking-single-requests").filter(({ language }) => language === "ts");
   writeFileSync(join(project, "faults.test.ts"), blocks.map(({ code }) => code).join("\n"));
   expect(await outputOf("vitest", ["run", "--root", project])).toContain("5 passed");
 });
 
-test.each(["faults.md", "README.md"])("the command in %s fails the first write only", async (page) => {
-  const output = await outputOf("sh", ["-c", printedCommands(page, "faults add")]);
+test("the fault rule fails the first write only", async () => {
+  const output = await outputOf("sh", ["-c", printedCommands("outages.md", "faults add")]);
   expect(output).toMatch(/"status":503.*NOT_ENOUGH_REPLICAS.*\n.*"first_offset":0/);
 });
 
 test("exec passes the token that the HTTP example needs", async () => {
-  const output = await outputOf("sh", ["-c", printedCommands("faults.md", "Bearer")]);
+  const output = await outputOf("sh", ["-c", printedCommands("outages.md", "Bearer")]);
   expect(output.match(/"description":"OffsetCommit of group billing: delay by 5 s"/g)).toHaveLength(2);
 });
 

@@ -67,24 +67,25 @@ afterAll(async () => {
 
 describeWith(installed("python3"), "the wheel", () => {
   const run = (script: string, exitCode = 0) => runWith("venv/bin", script, exitCode);
+  const example = (file: string) =>
+    codeBlocks("test-languages.md").find(({ code }) => code.startsWith(`# ${file}\n`))!.code;
   beforeAll(async () => {
     await user.run("python3 -m venv venv");
     user.env["PIP_CONSTRAINT"] = PLUGIN_REQUIREMENTS;
-    await run(`${printedCommands("testing.md", ".whl").split("\n")[0]} pytest-xdist`);
+    await run(`${printedCommands("test-languages.md", ".whl").split("\n")[0]} pytest-xdist`);
     await run("command -v node", 1);
   });
 
-  test("runs the outage test of the testing page", async () => {
-    const { code } = codeBlocks("testing.md").find(({ language }) => language === "python")!;
+  test("runs the manual's outage test", async () => {
+    const code = example("test_outage.py");
     expect(code.trim().split("\n").length).toBeLessThan(15);
     user.write("test_outage.py", code);
     expect(await run("pytest test_outage.py")).toContain("1 passed");
   });
 
-  test("runs the examples of the pytest page", async () => {
+  test("runs the manual's examples of the fixtures", async () => {
     mkdirSync(join(user.dir, "examples"));
-    for (const { language, code } of codeBlocks("pytest.md"))
-      if (language === "python") user.write(`examples/${/^# (\S+)/.exec(code)![1]}`, code);
+    for (const file of ["test_orders.py", "conftest.py"]) user.write(`examples/${file}`, example(file));
     expect(await run("pytest examples")).toContain("2 passed");
   });
 
@@ -157,7 +158,7 @@ describe("the archive", () => {
     mkdirSync(join(user.dir, "go"));
     for (const file of ["vitrine_test.go", "orders_test.go"]) writeExample(file, join(user.dir, "go"));
     Object.assign(user.env, GO_BUILD_ENV);
-    expect(await run(`cd go\n${printedCommands("go-and-java.md", "go get")}`)).toMatch(/^ok\s+orders/m);
+    expect(await run(`cd go\n${printedCommands("test-languages.md", "go get")}`)).toMatch(/^ok\s+orders/m);
     user.write(
       "go/broken_test.go",
       `package orders
