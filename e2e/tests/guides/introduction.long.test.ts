@@ -47,6 +47,7 @@ test("Break it", async () => {
   const [, seconds] = /^201 after (\S+) s/.exec(outputOf("/freeze"))!;
   expect(Number(seconds)).toBeGreaterThan(1);
   expect(outputOf("timeout=3s")).toMatch(/^50[34]$/m);
+  expect(outputOf("vitrine lab")).toMatch(/exactly once/i);
 });
 
 test("The console", async () => {
