@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { REPLICATED, REPLICATED_BENCH, STEADY_LOAD_BENCH } from "./kafka-shapes.ts";
-import { PAGE_FILES, readResults, reasonNotToKeep, renderPage } from "./page.ts";
+import { PAGE_FILE, readResults, reasonNotToKeep, renderPage } from "./page.ts";
 import type { BenchResult } from "./result.ts";
 import { summaryTable } from "./summary-table.ts";
 
-const page = readFileSync(PAGE_FILES[0]!, "utf8");
+const page = readFileSync(PAGE_FILE, "utf8");
 const { title } = REPLICATED.find(({ name }) => name === "produce-rf3-1m")!;
 
 function resultWith(kafkaMax: number, isKafkaLevel: boolean): BenchResult {

@@ -9,7 +9,7 @@ import { summaryTable } from "./summary-table.ts";
 import { describeWarmUps } from "./warm-up.ts";
 
 export const RESULTS_FILE = join(ROOT, "e2e/bench/results.ndjson");
-export const PAGE_FILES = ["benchmarks.md", "sizing.md"].map((name) => join(ROOT, "apps/docs/reference", name));
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/benchmarks.md");
 export const README_FILE = join(ROOT, "README.md");
 
 /** Replaces each generated section of the page. */
@@ -75,11 +75,11 @@ export function reasonNotToKeep({ rows, method }: BenchResult): string | null {
   return missed ? `An open loop measured its backlog instead of a latency: ${missed.shape}` : null;
 }
 
-/** Keeps the last result of every benchmark and rewrites the pages and the README. */
+/** Keeps the last result of every benchmark and rewrites the page and the README. */
 export function keepResults(fresh: readonly BenchResult[]): void {
   const retained = readResults().filter((old) => !fresh.some((result) => result.name === old.name));
   const all = [...retained, ...fresh].toSorted((a, b) => (a.name < b.name ? -1 : 1));
   writeFileSync(RESULTS_FILE, all.map((result) => `${JSON.stringify(result)}\n`).join(""));
-  for (const file of PAGE_FILES) writeFileSync(file, renderPage(readFileSync(file, "utf8"), all));
+  writeFileSync(PAGE_FILE, renderPage(readFileSync(PAGE_FILE, "utf8"), all));
   writeFileSync(README_FILE, renderReadme(readFileSync(README_FILE, "utf8"), all));
 }

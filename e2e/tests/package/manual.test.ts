@@ -4,7 +4,7 @@ import { join } from "node:path";
 import Database from "better-sqlite3";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { PAGE_FILES as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
+import { PAGE_FILE as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
 import { FINDINGS } from "../../references/conformance/findings.ts";
 import { conformancePage, recorded, unexplained } from "../../references/conformance/page.ts";
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../../tools/docs/compatibility.ts";
@@ -43,7 +43,7 @@ function rowsOf(text: string): string[][] {
 }
 
 test("the published figures match e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
-  const page = BENCHMARKS.map((file) => readFileSync(file, "utf8")).join("\n");
+  const page = readFileSync(BENCHMARKS, "utf8");
   const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\S/gm), ([, name = ""]) => name);
   expect(shown.length).toBeGreaterThan(5);
   expect(new Set(["runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
