@@ -1,5 +1,5 @@
 // The chat's backend. It signs users in, invites them to rooms, and gives each page a token for its user's rooms.
-// Messages never pass through it. See /docs/examples for how to run it.
+// Messages never pass through it. See /docs/messaging#example-applications for how to run it.
 import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
