@@ -20,6 +20,7 @@ const EXAMPLE_FILES = [
   "health.tsx",
   "notes.tsx",
   "tickets.tsx",
+  "workload.tsx",
   "backend.spec.ts",
   "secured.spec.ts",
   "name.ts",
