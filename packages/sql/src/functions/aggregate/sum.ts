@@ -46,8 +46,12 @@ function nullIfEmpty({ isStandard }: Call, inner: Accumulator): Accumulator {
       { name: "COUNT", type: BIGINT },
     ]),
     initial: () => [inner.initial(), 0],
-    add: (state: CountedSum, args, position) =>
-      args[0] === null ? state : [inner.add(state[0], args, position), state[1] + 1],
+    add(state: CountedSum, args, position) {
+      if (args[0] === null) return state;
+      state[0] = inner.add(state[0], args, position);
+      state[1]++;
+      return state;
+    },
     subtract: (state: CountedSum, args) => (args[0] === null ? state : [inner.subtract!(state[0], args), state[1] - 1]),
     merge: (first: CountedSum, second: CountedSum) => [inner.merge(first[0], second[0]), first[1] + second[1]],
     result: (state: CountedSum) => (state[1] === 0 ? null : inner.result(state[0])),
