@@ -29,7 +29,7 @@ export const ERROR_NAMES: Readonly<Record<BatchError["reason"], ErrorName>> = {
 
 /**
  * Stops after the batch that reaches `recordsMax`, or before an unreadable batch. Throws a ProtocolError if that is the
- * first one.
+ * first one. With a lower `firstOffset`, it also returns the earlier records of the batch that contains `from`.
  */
 export function decodeRecords(
   bytes: Uint8Array,
@@ -37,8 +37,9 @@ export function decodeRecords(
   aborted: readonly FetchResponseAbortedTransaction[],
   recordsMax = Number.POSITIVE_INFINITY,
   readBatch: ReadBatch = readRecords,
+  firstOffset = from.offset,
 ): Decoded {
-  const appendRecords = batchRangeReader(bytes, from.offset, readBatch);
+  const appendRecords = batchRangeReader(bytes, firstOffset, readBatch);
   const filter = new AbortedFilter(aborted);
   const records: StoredRecord[] = [];
   let next = from;

@@ -34,6 +34,8 @@ interface FetchOptions extends Pick<CallOptions, "onEcho"> {
   /** Decoding of a partition stops at the batch that reaches it. */
   readonly recordsMax?: number;
   readonly readBatch?: ReadBatch | undefined;
+  /** By partition, for one topic: the first batch is decoded from this offset on, even before the position. */
+  readonly firstOffsets?: ReadonlyMap<number, number>;
   readonly rackId?: string;
 }
 
@@ -156,7 +158,7 @@ function chunkOf(response: FetchResponsePartitionData, from: Position, options: 
 function decodedChunk(
   response: FetchResponsePartitionData,
   from: Position,
-  { isolation, recordsMax, readBatch }: FetchOptions,
+  { isolation, recordsMax, readBatch, firstOffsets }: FetchOptions,
 ): PartitionChunk {
   const error = errorFromCode(response.errorCode).name;
   const diverges =
@@ -166,10 +168,12 @@ function decodedChunk(
   // A position below the log start offset is served only after a clear, which removed the records in between.
   const isCleared = error === "NONE" && diverges === null && from.offset < response.logStartOffset;
   const next = isCleared ? { ...from, offset: response.logStartOffset, epoch: -1 } : from;
+  // A batch may still have records below the log start offset.
+  const retained = Math.max(firstOffsets?.get(response.partitionIndex) ?? Infinity, response.logStartOffset);
   const decoded =
     bytes === null || bytes.length === 0
       ? { records: [], next, compression: "none" as const }
-      : decodeRecords(bytes, from, aborted, recordsMax, readBatch);
+      : decodeRecords(bytes, from, aborted, recordsMax, readBatch, Math.min(retained, from.offset));
   const stable = response.lastStableOffset < 0 ? response.highWatermark : response.lastStableOffset;
   const damaged = error === "CORRUPT_MESSAGE" ? tagNumbers(response, DAMAGED_RANGE_TAG) : null;
   return {

@@ -127,8 +127,7 @@ export class ScanReader {
         return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
       });
       if (isAllRead && wasSlow) return { partition: first, error: "REQUEST_TIMED_OUT" };
-      for (const scan of group)
-        scan.range = scan.window.extended(scan.range, chunks.get(scan.window.partition)?.next.offset ?? 0);
+      for (const scan of group) extend(scan, chunks.get(scan.window.partition));
       const expected = isAllRead || source.signal.aborted ? [] : scansAfter(group, chunks);
       if (expected.length > 0) {
         response = this.#fetch(source, expected);
@@ -155,6 +154,7 @@ export class ScanReader {
     const outcome = await fetchFromLeader(this.#engine, {
       ...source,
       positions: new Map(scans.map(({ window, next }) => [window.partition, next])),
+      firstOffsets: new Map(scans.map((scan) => [scan.window.partition, firstOffsetOf(scan)])),
       waitMs: 0,
       bytes: FETCH_BYTES,
       partitionBytes: hasRanges ? Math.max(...scans.map(fetchBytesOf)) : partitionBytesOf(scans),
@@ -239,6 +239,20 @@ export class ScanReader {
     if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
     return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
   }
+}
+
+/** Only a scan that has read nothing can take earlier records, because its matches are in offset order. */
+function firstOffsetOf({ window, range, next }: Scan): number {
+  return next.offset === range.from ? window.reachOf(range).from : next.offset;
+}
+
+/** Adds the offsets that came with the range's first and last batch. */
+function extend(scan: Scan, chunk: PartitionChunk | undefined): void {
+  if (chunk === undefined) return;
+  const { range, window } = scan;
+  const from = Math.min(range.from, chunk.records[0]?.offset ?? Infinity);
+  scan.range = { from, until: Math.min(window.reachOf(range).until, Math.max(range.until, chunk.next.offset)) };
+  if (from < range.from) scan.next = { offset: from, epoch: -1 };
 }
 
 /** Copies of the scans that will be open after these chunks. None if a chunk has an error. */

@@ -24,7 +24,7 @@ export interface SearchPlan {
   readonly heldBytesMax?: number;
   /**
    * How much a step with few matches reads from all partitions together, if that is more than 1 MiB of each. A step
-   * waits for its first response, and a batch that spans two steps may be read twice, so longer steps are faster.
+   * waits for its first response, so longer steps are faster.
    */
   readonly stepBytes?: number;
   /** Filters only the newest record in the time range per key. Requires the order "newest". */

@@ -135,12 +135,11 @@ export class SearchWindow {
   }
 
   /**
-   * Extends a range to `fetchedUntil`, the end of a batch, which the next window would otherwise fetch again. The first
-   * window stays short, because it is often the only one that a page needs.
+   * The offsets over which a range may grow to end where a batch does, which the next window would otherwise fetch
+   * again. The first window stays short, because it is often the only one that a page needs.
    */
-  extended(range: OffsetRange, fetchedUntil: number): OffsetRange {
-    if (this.#order === "newest" || this.hasRanges || this.#bytesPerOffset === null) return range;
-    return { from: range.from, until: Math.min(this.#left.until, Math.max(range.until, fetchedUntil)) };
+  reachOf(range: OffsetRange): OffsetRange {
+    return this.hasRanges || this.#bytesPerOffset === null ? range : this.#left;
   }
 
   /**

@@ -180,10 +180,13 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
     return call(ApiKey.Fetch, { ...(body as FetchRequest), maxBytes: 1 }, options);
   };
   Object.assign(engine, { call: oneBatchAtATime });
-  const ranges = new Map(ends.map((until, partition) => [partition, { from: 0, until }]));
-  for (let round = 0; round < 13; round++) {
-    const [order, every] = [round % 3 === 2 ? "newest" : "oldest", draws.pick([1, 2, 50])] as const;
-    [fetches, failAt, abortAt] = round === 0 ? [0, -1, -1] : [0, draws.between(1, 20), draws.between(1, 20)];
+  // Both the log start and the start of the range are inside a batch.
+  const starts = [50, 30];
+  await new Admin(engine).deleteRecords({ topic: "long", partition: 0 }, 50);
+  const ranges = new Map(ends.map((until, partition) => [partition, { from: 30, until }]));
+  for (let round = 0; round < 14; round++) {
+    const [order, every] = [round % 2 === 1 ? "newest" : "oldest", draws.pick([1, 2, 50])] as const;
+    [fetches, failAt, abortAt] = round < 2 ? [0, -1, -1] : [0, draws.between(1, 20), draws.between(1, 20)];
     const running = new TopicSearch(engine, {
       ...UNFILTERED,
       topic: engine.topic("long")!,
@@ -192,7 +195,7 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
       isolation: "committed",
       limit: Infinity,
       allows: ({ offset }) => offset % every === 0,
-      ...(round % 2 === 1 && { heldBytesMax: draws.between(1, 400_000) }),
+      ...(round % 4 >= 2 && { heldBytesMax: draws.between(1, 400_000) }),
     });
     const found: number[][] = [[], []];
     while (!running.isDone) {
@@ -201,9 +204,14 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
       if (step.kind === "failed") throw new Error(step.error);
       for (const { partition, record } of step.records) found[partition]!.push(record.offset);
     }
-    const expected = ends.map((end) => Array.from({ length: Math.ceil(end / every) }, (_, at) => at * every));
+    const expected = ends.map((end, partition) =>
+      Array.from({ length: Math.ceil(end / every) }, (_, at) => at * every).filter(
+        (offset) => offset >= starts[partition]!,
+      ),
+    );
     expect(found, `round ${round}`).toEqual(order === "oldest" ? expected : expected.map((one) => one.toReversed()));
-    // Only the first window of each partition ends inside a batch.
-    if (round === 0) expect(fetches).toBeLessThanOrEqual(batchCount + ends.length);
+    expect(running.progress.deleted).toBe(20);
+    // Only the first window of each partition ends inside a batch, and one fetch finds the log start.
+    if (round < 2) expect(fetches).toBeLessThanOrEqual(batchCount + ends.length + 1);
   }
 });

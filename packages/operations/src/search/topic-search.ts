@@ -20,7 +20,7 @@ const HELD_BYTES = 128 * 1024 * 1024;
 /** The part of its share that a window aims to fill. A partition is read again when that much is free. */
 const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
-/** While there is room, a window that was extended to the end of a large batch may hold this much. */
+/** While there is room, a window that was extended over a large batch may hold this much. */
 const EXTENDED_HELD_BYTES_MAX = 3.5 * 1024 * 1024;
 /** How long to wait for an unresponsive leader. */
 const RETRY_TIMEOUT_MS = 10_000;
@@ -157,7 +157,7 @@ export class TopicSearch {
     const unknown = await this.#findKeyRanges(signal, backoff);
     if (unknown !== null) return { kind: "failed", ...unknown };
     const shareBytes = Math.min(PARTITION_HELD_BYTES_MAX, this.#share());
-    const foundBytesMax = this.#plan.order === "oldest" ? Math.min(EXTENDED_HELD_BYTES_MAX, this.#share()) : shareBytes;
+    const foundBytesMax = Math.min(EXTENDED_HELD_BYTES_MAX, this.#share());
     const refillBelowBytes = shareBytes * (1 - WINDOW_FILL);
     const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
     const planned = withRoom.flatMap((window) =>
