@@ -141,7 +141,7 @@ async function textOf(response: Response, onProgress: () => void): Promise<strin
   }
 }
 
-function queryText(query: CallOptions["query"]): string {
+export function queryText(query: CallOptions["query"]): string {
   const params = new URLSearchParams();
   for (const [name, value] of Object.entries(query ?? {})) {
     if (value !== undefined) params.set(name, value === true ? "1" : value === false ? "0" : String(value));

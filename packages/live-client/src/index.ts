@@ -1,8 +1,8 @@
 export { Backoff } from "./backoff.ts";
 export { joinGroup } from "./group-subscription.ts";
 export { HttpClient } from "./http.ts";
-export type { CallOptions, HttpClientOptions } from "./http-calls.ts";
-export { itemSlices, memberSlices } from "./json-slices.ts";
+export { type CallOptions, type HttpClientOptions, queryText } from "./http-calls.ts";
+export { itemSlices, memberSlices, skipValue } from "./json-slices.ts";
 export { LiveSocket } from "./live-socket.ts";
 export type {
   GroupHandle,

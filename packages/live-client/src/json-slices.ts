@@ -50,7 +50,7 @@ export function itemSlices(text: string, at: number): string[] {
 }
 
 /** Index after the value that begins at `at`; always beyond `at`. */
-function skipValue(text: string, at: number): number {
+export function skipValue(text: string, at: number): number {
   if (text[at] === '"') return skipString(text, at);
   if (text[at] === "{" || text[at] === "[") return skipNested(text, at);
   let i = at + 1;

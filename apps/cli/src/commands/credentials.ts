@@ -3,10 +3,13 @@ import { readFileSync } from "node:fs";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { CommandError } from "@vitrine/app-server/command-error";
 import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
+import { type Send, sendRequest } from "@vitrine/app-server/send-request";
 import { ISSUED_TOKEN } from "./locate-cluster.ts";
 
+const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+
 /** A `fetch` that authenticates as the location's user or with its token. */
-export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<typeof fetch> {
+export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<Send> {
   if (caFile !== undefined) await trust(caFile);
   let authorization = token === null ? null : `Bearer ${token}`;
   const { protocol, hostname } = new URL(url);
@@ -17,10 +20,13 @@ export async function fetchFor({ url, token, login, caFile }: ClusterLocation): 
     const password = login.password ?? (await promptForPassword(login.username));
     authorization = `Basic ${Buffer.from(`${login.username}:${password}`).toString("base64")}`;
   }
-  return (input, init) => {
-    const headers = new Headers(init?.headers);
-    if (authorization !== null) headers.set("authorization", authorization);
-    return fetch(input, { ...init, headers });
+  return async (address, given) => {
+    const headers = { ...given.headers, "user-agent": "node", ...(authorization !== null && { authorization }) };
+    const response = await sendRequest(address, { ...given, headers });
+    if (!REDIRECTS.has(response.status)) return response;
+    // Only a proxy redirects, such as from http to https. `fetch` has the rules for methods and credentials.
+    await response.text();
+    return fetch(address, { ...given, headers });
   };
 }
 

@@ -3,7 +3,8 @@ import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { isProblem, type LabLine } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import { HttpClient, problemOf } from "@vitrine/live-client";
+import { problemOf } from "@vitrine/live-client";
+import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { failCommand } from "@vitrine/app-server/outcome";
 import { paintFor } from "@vitrine/app-server/progress";
 import { fetchFor } from "./credentials.ts";
@@ -44,15 +45,14 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     const remedy = isProblem(problem, "lab-would-disturb") ? "pass --disturb to run it anyway" : problem.hint;
     return failCommand(`${problem.detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
   }
-  const http = new HttpClient({ baseUrl: url, fetch: send });
   process.once("SIGINT", () => {
     process.stderr.write("Stopping the scenario and restoring the cluster.\n");
-    void http.text("DELETE", "/lab").catch(() => {});
+    void new ClusterApi(found.value, send).text("DELETE", "/lab").catch(() => {});
   });
   const paint = paintFor(process.stdout);
   if (!options.json) print(scenarioHeadText(scenario, paint));
   process.exitCode = 1;
-  for await (const text of createInterface({ input: Readable.fromWeb(response.body) })) {
+  for await (const text of createInterface({ input: Readable.from(response.body) })) {
     const line = JSON.parse(text) as LabLine;
     const shown = options.json ? text : labLineText(line, paint);
     if (shown !== null) print(shown);

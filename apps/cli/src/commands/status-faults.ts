@@ -1,11 +1,10 @@
 /** The active fault rules in `vitrine status`. */
 import type { ClusterReply, FaultList } from "@vitrine/api";
 import { counted } from "@vitrine/core";
+import type { Send } from "@vitrine/app-server/send-request";
 import { escapeText } from "@vitrine/app-server/terminal-text";
 
 const TIMEOUT_MS = 5_000;
-
-type Send = (url: string, init: RequestInit) => Promise<Response>;
 
 export interface ActiveFaults {
   readonly active: number;
@@ -28,7 +27,7 @@ export async function readFaults(
   const read = async <Reply>(url: string) => {
     const response = await send(url, { signal: AbortSignal.any([done.signal, AbortSignal.timeout(TIMEOUT_MS)]) });
     if (!response.ok) throw new Error(`${url} responded with ${response.status}`);
-    return (await response.json()) as Reply;
+    return JSON.parse(await response.text()) as Reply;
   };
   const countAt = (urls: readonly string[]) =>
     Promise.any(urls.map(async (url) => (await read<ClusterReply>(`${url}/v1/cluster`)).fault_rules ?? 0));

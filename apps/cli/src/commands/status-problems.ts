@@ -1,6 +1,7 @@
 /** The problem list and the releases in `vitrine status`. */
 import { type ClusterReleases, type ProblemList, problemRows, type ProblemSymptom } from "@vitrine/api";
 import { counted, errorMessageOf, releaseLines } from "@vitrine/core";
+import type { Send } from "@vitrine/app-server/send-request";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { type ActiveFaults, readFaults } from "./status-faults.ts";
@@ -33,10 +34,7 @@ export async function readCondition(
 }
 
 /** From the first server that responds. */
-export function fetchReleases(
-  send: (url: string, init: RequestInit) => Promise<Response>,
-  urls: readonly string[],
-): Promise<ClusterReleases | null> {
+export function fetchReleases(send: Send, urls: readonly string[]): Promise<ClusterReleases | null> {
   const reads = urls.map(async (url) => {
     const response = await send(`${url}/v1/cluster/releases`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const body = await response.text();
@@ -54,7 +52,7 @@ export function statusOfReleases(releases: ClusterReleases | null | undefined): 
   return [`  Release    ${release} (vitrine.version ${level})`, ...details.map((line) => " ".repeat(13) + line)];
 }
 
-async function readHealth(send: typeof fetch, url: string): Promise<Health> {
+async function readHealth(send: Send, url: string): Promise<Health> {
   try {
     const response = await send(`${url}/v1/cluster/problems`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const body = await response.text();

@@ -6,6 +6,7 @@ import { openBundleDirectory } from "@vitrine/app-server/bundle-directory";
 import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { recognizeDirectory } from "@vitrine/app-server/directory-kind";
+import type { Send } from "@vitrine/app-server/send-request";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { runAction, warn, write } from "./run-command.ts";
@@ -21,7 +22,7 @@ const CLUSTER_CHECK = /^(?:controller|voters|brokers|fitness|replicas|redundancy
 
 interface Target {
   readonly urls: readonly string[];
-  readonly send: typeof fetch;
+  readonly send: Send;
 }
 
 export function wait(options: ClusterOptions & { timeout: number; allowDowntime?: boolean }): Promise<void> {
@@ -114,7 +115,7 @@ async function topicsAtRisk(target: Target | string): Promise<string> {
 }
 
 /** The failing checks of one process. */
-async function probe(url: string, send: typeof fetch): Promise<string[]> {
+async function probe(url: string, send: Send): Promise<string[]> {
   const get = async (path: string) => {
     const response = await send(url + path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
     return { status: response.status, text: await response.text() };

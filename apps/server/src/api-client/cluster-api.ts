@@ -1,11 +1,12 @@
 /** The cluster's HTTP API for commands and init files. Failed requests throw an `ApiError` worded for a terminal. */
 import { setTimeout as delay } from "node:timers/promises";
 import { isProblem, type Problem } from "@vitrine/api";
-import { type CallOptions, HttpClient, noResponse, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
-import { errorMessageOf, isLoopback } from "@vitrine/core";
-import { RetryPeriod } from "@vitrine/core/running-time";
+import { type CallOptions, noResponse, problemOf, queryText, sseEvents } from "@vitrine/live-client";
+import { errorMessageOf } from "@vitrine/core";
+import { RetryPeriod, setRunningTimeout } from "@vitrine/core/running-time";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
+import { type HttpResponse, type Send, sendRequest } from "./send-request.ts";
 
 export interface ClusterLocation {
   /** Includes any path prefix; has no trailing slash and no `/v1`. */
@@ -17,13 +18,11 @@ export interface ClusterLocation {
   readonly caFile?: string;
 }
 
-/** The part of `fetch` that the API needs. */
-export type Send = (
-  url: string,
-  request: Pick<CallOptions, "body" | "signal"> & { readonly method: string; readonly headers: Record<string, string> },
-) => Promise<Pick<Response, "ok" | "status" | "text" | "body"> & { readonly headers: Pick<Headers, "get"> }>;
-
-type RequestOptions = CallOptions & { readonly timeoutMs?: number };
+interface RequestOptions extends Pick<CallOptions, "query" | "json" | "body" | "contentType" | "signal"> {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** How long to wait for the response, and then for each part of its body. */
+  readonly timeoutMs?: number;
+}
 
 /** Longer than the server's produce timeout, so that the server reports the cause of a failure. */
 const TIMEOUT_MS = 40_000;
@@ -31,6 +30,7 @@ const RETRY_PAUSE_MS = 250;
 /** Long enough for a leader election or a restart of the gateway. */
 export const RETRY_FOR_MS = 60_000;
 
+const JSON_TYPE = "application/json";
 const EVENT_STREAM = "text/event-stream";
 const CERTIFICATE_ERROR = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY/;
 
@@ -76,7 +76,7 @@ export class ClusterApi {
   readonly #send: Send;
 
   /** `send` adds the credentials. */
-  constructor(location: ClusterLocation, send: Send = fetch) {
+  constructor(location: ClusterLocation, send: Send = sendRequest) {
     this.location = location;
     this.#send = send;
   }
@@ -86,44 +86,50 @@ export class ClusterApi {
     return new ClusterApi({ ...this.location, url }, this.#send);
   }
 
-  async text(
+  /** Sends a request under `/v1`, and reads its whole response. */
+  async request(
     method: string,
     path: string,
-    { timeoutMs = TIMEOUT_MS, ...options }: RequestOptions = {},
-  ): Promise<string> {
-    const { url } = this.location;
-    let cause = "the connection was closed";
-    const http = new HttpClient({
-      baseUrl: url,
-      timeoutMs,
-      // HttpClient reports neither response headers nor why a connection failed.
-      fetch: async (input, init) => {
-        const request = init as Parameters<Send>[1];
-        // On one host, compressing a response takes longer than sending it.
-        if (isLoopback(new URL(url).hostname)) request.headers["accept-encoding"] = "identity";
-        try {
-          const response = await this.#send(input as string, request);
-          this.status = response.status;
-          this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
-          this.warning = response.headers.get("vitrine-warning");
-          return response as Response;
-        } catch (error) {
-          cause = causeOf(error);
-          throw error;
-        }
-      },
-    });
+    { query, json, timeoutMs = TIMEOUT_MS, ...options }: RequestOptions = {},
+  ): Promise<{ readonly headers: HttpResponse["headers"]; readonly chunks: readonly Uint8Array[] }> {
+    const body = json === undefined ? options.body : JSON.stringify(json);
+    const content = body === undefined ? {} : { "content-type": options.contentType ?? JSON_TYPE };
+    const headers = { accept: JSON_TYPE, ...content, ...options.headers };
+    const timeout = new AbortController();
+    const startTimer = () => setRunningTimeout(() => timeout.abort(`timed out after ${timeoutMs} ms`), timeoutMs);
+    const signal = AbortSignal.any([timeout.signal, ...(options.signal ? [options.signal] : [])]);
+    const chunks: Uint8Array[] = [];
+    let cancelTimer = startTimer();
+    let response: HttpResponse;
     try {
-      return await http.text(method, path, options);
+      const url = `${this.location.url}/v1${path}${queryText(query)}`;
+      response = await this.#send(url, { method, headers, signal, ...(body !== undefined && { body }) });
+      for await (const chunk of response.body ?? []) {
+        chunks.push(chunk);
+        cancelTimer();
+        cancelTimer = startTimer();
+      }
     } catch (error) {
-      if (!(error instanceof ProblemError)) throw error;
-      throw this.#failure(error.problem, path, cause);
+      options.signal?.throwIfAborted();
+      throw this.#failure(noResponse(method, path), path, causeOf(timeout.signal.reason ?? error));
+    } finally {
+      cancelTimer();
     }
+    this.status = response.status;
+    this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
+    this.warning = response.headers.get("vitrine-warning");
+    if (!response.ok) throw this.#failure(problemOf(response.status, Buffer.concat(chunks).toString()), path, "");
+    return { headers: response.headers, chunks };
+  }
+
+  /** The unparsed body, which preserves large numbers. */
+  async text(method: string, path: string, options: RequestOptions = {}): Promise<string> {
+    return Buffer.concat((await this.request(method, path, options)).chunks).toString();
   }
 
   /** Posts JSON and reads the response as server-sent events. They end early if the connection is lost. */
   async *events(path: string, json: unknown, signal: AbortSignal): ReturnType<typeof sseEvents> {
-    const headers = { accept: EVENT_STREAM, "content-type": "application/json" };
+    const headers = { accept: EVENT_STREAM, "content-type": JSON_TYPE };
     const request = { method: "POST", headers, body: JSON.stringify(json), signal };
     const response = await this.#send(`${this.location.url}/v1${path}`, request).catch((error: unknown) => {
       signal.throwIfAborted();
@@ -132,13 +138,13 @@ export class ClusterApi {
     if (response.body === null || response.headers.get("content-type")?.startsWith(EVENT_STREAM) !== true)
       throw this.#failure(problemOf(response.status, await response.text().catch(() => "")), path, "");
     try {
-      yield* sseEvents(response.body);
+      yield* sseEvents(ReadableStream.from(response.body) as ReadableStream<Uint8Array<ArrayBuffer>>);
     } catch {
       signal.throwIfAborted();
     }
   }
 
-  async json<Reply>(method: string, path: string, options: CallOptions = {}): Promise<Reply> {
+  async json<Reply>(method: string, path: string, options: RequestOptions = {}): Promise<Reply> {
     const text = await this.text(method, path, options);
     try {
       return JSON.parse(text) as Reply;

@@ -52,7 +52,7 @@ export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNe
       contentType: "application/json",
       query: { partition },
       // A clear writes the same batch to the same topic again.
-      idempotencyKey: `init ${id} ${partition} ${from}${file === null ? ` ${progress.endBefore}` : ""}`,
+      headers: { "idempotency-key": `init ${id} ${partition} ${from}${file === null ? ` ${progress.endBefore}` : ""}` },
     };
     const send = () => api.json<ProduceReply>("POST", `${path}/records`, request);
     const { offsets } = await located(records.length === 1 ? records[0]!.at : topic.at, () => retrying(send));
