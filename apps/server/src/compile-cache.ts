@@ -1,6 +1,8 @@
 /** Bounds the compile cache in the user's home, which outlives the installations that fill it. */
-import { mkdirSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
-import { dirname, join } from "node:path";
+
+// Not imported, for the reason in installation.ts.
+const { mkdirSync, readdirSync, rmSync, statSync, utimesSync } = process.getBuiltinModule("node:fs");
+const { dirname, join } = process.getBuiltinModule("node:path");
 
 export const CACHED_INSTALLATIONS_MAX = 8;
 

@@ -1,7 +1,9 @@
 /** Paths of this installation's parts: source files in a checkout, built files in the package. */
-import { accessSync, constants, statSync } from "node:fs";
-import { join, resolve } from "node:path";
 import { retainCompileCache } from "./compile-cache.ts";
+
+// Every process loads this first, as an ES module. An import would run each getter of `node:fs`, and load other modules.
+const { accessSync, constants, statSync } = process.getBuiltinModule("node:fs");
+const { join, resolve } = process.getBuiltinModule("node:path");
 
 const HERE = import.meta.dirname;
 const ROOT = resolve(HERE, "../../..");

@@ -87,7 +87,6 @@ export function defineClusterCommands(program: Command): void {
   program.hook("preSubcommand", ({ args: [word = "up"] }, command) => {
     if (command === up && !/^(?:up$|start$|-)/.test(word)) rejectCommand(program, word);
   });
-  program.hook("preAction", (_program, command) => warnOfStrayCluster(command));
   defineRestart(program, up);
 
   program
@@ -212,7 +211,7 @@ function defineRestart(program: Command, up: Command): void {
 }
 
 /** Covers every command with a --data-dir. `verify` and `recover` also take the directory as their argument. */
-async function warnOfStrayCluster(command: Command): Promise<void> {
+export async function warnOfStrayCluster(command: Command): Promise<void> {
   if (!command.options.some(({ long }) => long === "--data-dir")) return;
   const argument = ["verify", "recover"].includes(command.name()) ? command.args[0] : undefined;
   const { recognizeDirectory } = await import("@vitrine/app-server/directory-kind");

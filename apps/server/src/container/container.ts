@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
-import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { refusalOfUp } from "../data-directory/refusal-of-up.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { checkVariableNames, environmentSettings } from "../node/config.ts";
 import { variableOf } from "../node/setting-variables.ts";

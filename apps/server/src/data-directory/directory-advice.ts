@@ -1,6 +1,5 @@
 /** What a command says when it does not apply to a kind of directory: what that is, and the command to use (DK3). */
 import { dirname, resolve } from "node:path";
-import { refusalToChangeBackup } from "../backup/restore-mark.ts";
 import { commandFor, quoted } from "../command-name.ts";
 import { INSTALLATION } from "../installation.ts";
 import { type DirectoryKind, type RecognizedDirectory, recognizeDirectory } from "./directory-kind.ts";
@@ -20,13 +19,6 @@ export const describeDirectory = ({ path, kind, isMember }: RecognizedDirectory)
   `${path} ${isMember ? "belongs to one node of a cluster of containers" : DESCRIPTIONS[kind]}`;
 
 export const hostCommand = (path: string) => `${INSTALLATION.command} host ${quoted(path)}`;
-
-/** Why `up` must not start here, and how to start what is here; null if `up` may go on. */
-export function refusalOfUp(directory: RecognizedDirectory): string | null {
-  if (directory.kind === "none") return null;
-  if (directory.kind === "cluster" && !directory.isMember) return refusalToChangeBackup(directory.path);
-  return `${describeDirectory(directory)}. ${startAdvice(directory)}`;
-}
 
 export function startAdvice(directory: RecognizedDirectory): string {
   const { path, kind } = directory;

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { commandFor } from "../command-name.ts";
 import { attempt, isSecuredDirectory, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
-import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { refusalOfUp } from "../data-directory/refusal-of-up.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { failure, type Outcome } from "../outcome.ts";
 import { UP_LOG } from "../supervisor/output-rotation.ts";

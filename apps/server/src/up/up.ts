@@ -13,7 +13,7 @@ import {
   nodesOf,
   openDataDirectory,
 } from "../data-directory/data-directory.ts";
-import { refusalOfUp } from "../data-directory/directory-advice.ts";
+import { refusalOfUp } from "../data-directory/refusal-of-up.ts";
 import { recognizeDirectory } from "../data-directory/directory-kind.ts";
 import { checkDiskSpace } from "../data-directory/disk-space.ts";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
