@@ -41,7 +41,12 @@ test.each<[InputOptions, string, (string | RegExp)[]]>([
   if (!items.some((item) => "message" in item)) items.push(...reader.read("end"));
   const values = items.map((item) => {
     if ("message" in item) return item.message;
-    const { value_b64: base64 = "", value_text: text } = JSON.parse(item.text) as Record<string, string | undefined>;
+    const bytes = Buffer.from(item.bytes);
+    if (item.form === "value") return bytes.toString("latin1");
+    const { value_b64: base64 = "", value_text: text } = JSON.parse(String(bytes)) as Record<
+      string,
+      string | undefined
+    >;
     return (text === undefined ? Buffer.from(base64, "base64") : Buffer.from(text)).toString("latin1");
   });
   expect(values).toEqual(expected.map((one): unknown => (typeof one === "string" ? one : expect.stringMatching(one))));

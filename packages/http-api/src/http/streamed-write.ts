@@ -25,11 +25,13 @@ export async function produceStream<Piece>(
   write: StreamWrite<Piece>,
 ): Promise<FastifyReply> {
   const { request, reply } = exchange;
-  const { prefer } = request.headers;
-  const isMinimal = prefer !== undefined && /(?:^|[,;\s])return=minimal/.test(String(prefer));
+  const preferences = String(request.headers["prefer"] ?? "").split(/[,;\s]/);
+  const isMinimal = preferences.includes("return=minimal");
+  const isStrict = preferences.includes("handling=strict");
+  const source = isStrict ? { ...write.source, continuesAfterInvalid: false } : write.source;
   const output = isMinimal ? new Totals() : new ReceiptLines(() => startReply(reply), context.limits.streamUnreadBytes);
   const held = new HeldReceipts(request, output);
-  const run = new StreamRun(context, producer, write, held);
+  const run = new StreamRun(context, producer, { ...write, source }, held);
   const hasLength = request.headers["content-length"] !== undefined;
   const timer = setInterval(() => {
     if (held.isDecided || request.raw.complete || run.streamError !== null) clearInterval(timer);

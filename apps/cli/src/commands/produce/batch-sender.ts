@@ -1,23 +1,24 @@
-/** Sends records in bounded batches, one request at a time, and counts what happened to each record. */
+/**
+ * Sends records in bounded batches, and counts what happened to each record.
+ *
+ * Only one request is in flight, so records keep their order, and nothing is sent after a failure. The records that are
+ * added meanwhile become the next batch. No timer delays a record.
+ */
 import type { ProduceReply, ReceiptLine } from "@vitrine/api";
+import { isLoopback } from "@vitrine/core";
 import { type CallOptions, receiptsOfFailure, recordsUpToFailure } from "@vitrine/live-client";
 import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-server/cluster-api";
-import { CommandError } from "@vitrine/app-server/command-error";
+import { Batch, type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 
-const BATCH_RECORDS_MAX = 5_000;
-/** Below the API's limit for one line of NDJSON. A larger record is sent alone, as a JSON body. */
-const BATCH_BYTES_MAX = 1_000_000;
+/**
+ * The server idles between two requests, so a quick one on this host is followed by a larger one. On a network, a proxy
+ * may limit a body to 1 MiB.
+ */
+const LOCAL_BATCH_BYTES_MAX = 8_000_000;
+const QUICK_REQUEST_MS = 1_000;
 const ERRORS_MAX = 10;
-
-export interface InputRecord {
-  readonly line: number;
-  /** Greater than `line` for a CSV row with line breaks in its cells. */
-  readonly lastLine: number;
-  /** An envelope, or a row if `csv` is set. */
-  readonly text: string;
-  /** `head` precedes the rows in each request. */
-  readonly csv?: { readonly head: string; readonly hasHeader: boolean; readonly types: () => string | null };
-}
+/** One summary instead of a receipt for each record, and no further line after an invalid one. */
+const PREFER = { prefer: "return=minimal, handling=strict" };
 
 export interface InputError {
   readonly line: number;
@@ -34,91 +35,138 @@ export interface ProduceTotals {
   readonly errors: InputError[];
 }
 
+interface Summary extends ProduceReply {
+  /** Absent for a JSON body. */
+  readonly taken?: number;
+  /** Only a server of 0.6.0 responds with a summary although records have failed. */
+  readonly errors?: readonly { readonly n: number; readonly problem: NonNullable<ReceiptLine["error"]> }[];
+}
+
+interface SenderOptions {
+  readonly query: NonNullable<CallOptions["query"]>;
+  /** The request in flight is completed, and no other is sent. */
+  readonly signal: AbortSignal;
+  /** Called after each batch that was written. */
+  readonly onWritten: () => void;
+}
+
 export class BatchSender {
   readonly totals: ProduceTotals = { written: 0, rejected: 0, unconfirmed: 0, last_line: 0, errors: [] };
   /** Offset of the last record written to each partition. */
   readonly lastOffsets = new Map<number, number>();
+  /** Aborted by a failure too. */
+  readonly stopped: AbortSignal;
   readonly #api: ClusterApi;
   readonly #path: string;
-  readonly #query: NonNullable<CallOptions["query"]>;
-  #batch: InputRecord[] = [];
-  #bytes = 0;
+  readonly #options: SenderOptions;
+  readonly #failure = new AbortController();
+  #next: Batch | null = null;
+  #inFlight: Promise<void> | null = null;
+  #batchBytesMax = LINE_BYTES_MAX;
 
-  constructor(api: ClusterApi, topic: string, query: NonNullable<CallOptions["query"]>) {
+  constructor(api: ClusterApi, topic: string, options: SenderOptions) {
     this.#api = api;
-    this.#path = `${topicPath(topic)}/records`;
-    this.#query = query;
+    this.#path = topicPath(topic);
+    this.#options = options;
+    this.stopped = AbortSignal.any([options.signal, this.#failure.signal]);
   }
 
-  hasRoomFor({ text }: InputRecord): boolean {
-    return this.#batch.length < BATCH_RECORDS_MAX && this.#bytes + Buffer.byteLength(text) <= BATCH_BYTES_MAX;
+  /** Returns false if the record must wait for `room`. */
+  add(record: InputRecord): boolean {
+    if (this.#next !== null) return this.#next.add(record);
+    this.#next = new Batch(record, this.#batchBytesMax);
+    return true;
   }
 
-  add(record: InputRecord): void {
-    this.#batch.push(record);
-    this.#bytes += Buffer.byteLength(record.text);
+  /** Sends the added records now, or after the request in flight. */
+  send(): void {
+    const batch = this.#next;
+    if (batch === null || this.#inFlight !== null || this.stopped.aborted) return;
+    this.#next = null;
+    this.#inFlight = this.#write(batch)
+      .then((isWritten) => (isWritten ? this.#options.onWritten() : this.#failure.abort()))
+      .catch((error: unknown) => this.#failure.abort(error))
+      .then(() => {
+        this.#inFlight = null;
+        this.send();
+      });
+  }
+
+  /** Resolves when the added records have been sent. Rejects if they never will be. */
+  async room(): Promise<void> {
+    this.send();
+    if (this.#next !== null) await this.#inFlight;
+    this.stopped.throwIfAborted();
+  }
+
+  /**
+   * Resolves when the added records have been written. Otherwise it rejects, once no request is in flight: with the
+   * error of a request that failed as a whole, or else with an AbortError.
+   */
+  async flush(): Promise<void> {
+    this.send();
+    while (this.#inFlight !== null) await this.#inFlight;
+    this.#failure.signal.throwIfAborted();
+    if (this.#next !== null) this.stopped.throwIfAborted();
   }
 
   /** Returns false if any record was not written. Throws if the request as a whole failed. */
-  async flush(): Promise<boolean> {
-    const batch = this.#batch;
-    if (batch.length === 0) return true;
-    const body = batch.map(({ text }) => text).join("\n");
-    const { csv } = batch[0]!;
-    const isLarge = csv === undefined && this.#bytes > BATCH_BYTES_MAX;
-    this.#batch = [];
-    this.#bytes = 0;
+  async #write(batch: Batch): Promise<boolean> {
     const { totals } = this;
     const before = { ...totals };
+    const startMs = performance.now();
+    let count = batch.lines.length;
     try {
-      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body, batch, csv));
-      for (const receipt of receipts) this.#count(receipt, batch[receipt.n ?? 0]!.line);
+      await this.#post(batch).then(
+        ({ taken = count, offsets, errors = [] }) => {
+          totals.written += taken;
+          for (const { partition, last_offset } of offsets) this.lastOffsets.set(partition, last_offset);
+          for (const { n, problem } of errors) this.#count({ n, error: problem }, batch);
+        },
+        (error: unknown) => {
+          // The server stops at an invalid record, and has not read those after it.
+          count = recordsUpToFailure(error, count);
+          for (const line of receiptsOfFailure(error, count).trimEnd().split("\n"))
+            this.#count(JSON.parse(line) as ReceiptLine, batch);
+        },
+      );
     } catch (error) {
-      if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += batch.length;
+      if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += count;
       throw error;
     } finally {
-      totals.last_line = batch.at(-1)!.lastLine;
-      totals.unconfirmed += batch.length - (totals.written - before.written) - (totals.rejected - before.rejected);
+      totals.last_line = batch.lastLines[count - 1]!;
+      totals.unconfirmed += count - (totals.written - before.written) - (totals.rejected - before.rejected);
     }
-    return totals.written - before.written === batch.length;
+    const grows =
+      performance.now() - startMs < QUICK_REQUEST_MS && isLoopback(new URL(this.#api.location.url).hostname);
+    this.#batchBytesMax = grows ? Math.min(2 * this.#batchBytesMax, LOCAL_BATCH_BYTES_MAX) : LINE_BYTES_MAX;
+    return totals.written - before.written === batch.lines.length;
   }
 
-  /** The server stops at an invalid record. Those after it are removed from `batch`, because they were not read. */
-  async #sendLines(body: string, batch: InputRecord[], csv: InputRecord["csv"]): Promise<ReceiptLine[]> {
-    const type = "application/x-ndjson";
-    const contentType = csv === undefined ? type : `text/csv; header=${csv.hasHeader ? "present" : "absent"}`;
-    const query = { ...this.#query, types: csv?.types() ?? undefined };
-    const options = { body: `${csv?.head ?? ""}${body}\n`, contentType, accept: type, query };
-    const text = await this.#api.text("POST", this.#path, options).catch((error: unknown) => {
-      batch.length = recordsUpToFailure(error, batch.length);
-      return receiptsOfFailure(error, batch.length);
-    });
-    try {
-      return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as ReceiptLine]));
-    } catch {
-      throw new CommandError("The response to the produce request is not valid NDJSON.");
-    }
+  #post({ form, isLarge, body }: Batch): Promise<Summary> {
+    const post = (route: string, contentType: string, query: CallOptions["query"] = {}) =>
+      this.#api.json<Summary>("POST", `${this.#path}/${route}`, {
+        body,
+        contentType,
+        headers: PREFER,
+        query: { ...this.#options.query, ...query },
+      });
+    if (form === "value") return post("values", "application/octet-stream", { split: "lines" });
+    if (form === "envelope") return post("records", isLarge ? "application/json" : "application/x-ndjson");
+    const types = form.types() ?? undefined;
+    return post("records", `text/csv; header=${form.hasHeader ? "present" : "absent"}`, { types });
   }
 
-  async #sendAlone(body: string): Promise<ReceiptLine[]> {
-    const options = { body, contentType: "application/json", query: this.#query };
-    const { offsets } = await this.#api.json<ProduceReply>("POST", this.#path, options);
-    const [first, ...copies] = offsets.map(({ partition, last_offset: offset }) => ({ partition, offset }));
-    return [{ n: 0, ...first, copies }];
-  }
-
-  #count({ n, error, records = 1, partition, offset, last_offset, copies }: ReceiptLine, line: number): void {
+  #count({ n = 0, error, records = 1, partition, offset, last_offset }: ReceiptLine, { lines }: Batch): void {
     const { totals } = this;
     if (error !== undefined) {
-      // Without `n` the request was cut off; records without a receipt count as unconfirmed.
-      if (n !== undefined && error.side_effects === "none") totals.rejected += records;
+      if (error.side_effects === "none") totals.rejected += records;
       // The server counts the lines of the request, not those of the input.
       const message = problemText(error).replace(/^line \d+/, "the record");
-      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line, message });
+      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line: lines[n]!, message });
     } else if (partition !== undefined && offset !== undefined) {
       totals.written += records;
       this.lastOffsets.set(partition, last_offset ?? offset);
-      for (const copy of copies ?? []) this.lastOffsets.set(copy.partition, copy.offset);
     }
   }
 }

@@ -8,7 +8,8 @@ function read(chunks: readonly Buffer[], options: CsvInputOptions = {}): string[
   for (const chunk of [...chunks, "end" as const])
     for (const item of reader.read(chunk)) {
       if ("message" in item) return [...out, `${item.line}: ${item.message}`];
-      const { key, value_text: value } = JSON.parse(item.text) as { key: string | null; value_text: string };
+      const envelope = Buffer.from(item.bytes).toString();
+      const { key, value_text: value } = JSON.parse(envelope) as { key: string | null; value_text: string };
       out.push(`${item.line}-${item.lastLine} ${key ?? ""} ${value}`);
     }
   return out;
@@ -66,5 +67,7 @@ test("rows that were held for separator detection are returned before an error a
 test("with a key schema alone, the rows reach the server with the types of the whole input", () => {
   const reader = csvReader({ key: "id", keySchema: "latest" });
   const [first] = [...reader.read(Buffer.from("id;zip;net\n1;94107;2\n2;02134;9,5\n")), ...reader.read("end")];
-  expect(first && "csv" in first && first.csv.types()).toBe("id:number,zip:text,net:decimal-comma");
+  expect(first && "form" in first && typeof first.form === "object" && first.form.types()).toBe(
+    "id:number,zip:text,net:decimal-comma",
+  );
 });

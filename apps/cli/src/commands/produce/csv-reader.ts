@@ -1,6 +1,6 @@
 /** `--format csv`. Rows are read here, so a column has one type in all batches, and errors name input lines. */
 import { csvLine, CsvReader, type CsvRecord } from "@vitrine/formats/csv";
-import type { InputRecord } from "./batch-sender.ts";
+import type { CsvForm } from "./batch.ts";
 import { type InputReader, inputReader } from "./input-reader.ts";
 import type { InputOptions } from "./input-record.ts";
 
@@ -18,7 +18,7 @@ const ROW_BYTES_MAX = 8 * 1024 * 1024;
 export function csvReader(options: CsvInputOptions): InputReader {
   const hasHeader = options.headerAbsent !== true;
   let reader: CsvReader;
-  let csv: InputRecord["csv"];
+  let csv: CsvForm | undefined;
   const open = () =>
     (reader = new CsvReader({
       charset: options.charset ?? null,
@@ -31,11 +31,13 @@ export function csvReader(options: CsvInputOptions): InputReader {
       hasSchema: options.schema !== undefined,
     }));
   return inputReader(open, ({ line, lastLine, key, json, cells }: CsvRecord) => {
-    if ((options.schema ?? options.keySchema) === undefined)
-      return { line, lastLine, text: JSON.stringify({ key, value_text: json, headers: options.header }) };
+    if ((options.schema ?? options.keySchema) === undefined) {
+      const envelope = JSON.stringify({ key, value_text: json, headers: options.header });
+      return { line, lastLine, form: "envelope", bytes: Buffer.from(envelope) };
+    }
     // Only the server can convert cells to the schema's types, and it does so only for CSV bodies.
     const table = reader.table!;
     csv ??= { head: `sep=,\n${hasHeader ? `${csvLine(table.names)}\n` : ""}`, hasHeader, types: () => table.types };
-    return { line, lastLine, text: csvLine(cells), csv };
+    return { line, lastLine, form: csv, bytes: Buffer.from(csvLine(cells)) };
   });
 }

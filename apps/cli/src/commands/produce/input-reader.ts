@@ -3,7 +3,8 @@ import { CommandError } from "@vitrine/app-server/command-error";
 import { FileError, type FileLine, type FileReader, LineReader, type OptionSpelling } from "@vitrine/formats/files";
 import { orFileError, UTF8 } from "@vitrine/formats/files";
 import { isJson } from "../is-json.ts";
-import type { InputError, InputRecord } from "./batch-sender.ts";
+import { type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
+import type { InputError } from "./batch-sender.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
 
 /** The HTTP API's limit for one request body. */
@@ -62,12 +63,16 @@ export function lineReader(options: InputOptions): InputReader {
           charset,
           recordBytesMax: RECORD_BYTES_MAX,
         });
-  const convert = ({ line, bytes }: FileLine) => {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (line === 1) checkFirstLine(buffer, options);
+  // The server stores such lines as they are, which costs much less than an envelope.
+  const { key, keySeparator, header, tombstone } = options;
+  const isBare =
+    (format === "lines" || format === "ndjson") && (key ?? keySeparator ?? header ?? tombstone) === undefined;
+  const convert = ({ line, bytes }: FileLine): InputRecord | null => {
+    if (line === 1) checkFirstLine(Buffer.from(bytes), options);
     if (format === "ndjson" && !isJson(UTF8.decode(bytes, line))) throw new CommandError("the line is not valid JSON");
-    const text = toEnvelope(buffer, options);
-    return text === null ? null : { line, lastLine: line, text };
+    if (isBare && bytes.length <= LINE_BYTES_MAX) return { line, lastLine: line, form: "value", bytes };
+    const text = toEnvelope(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), options);
+    return text === null ? null : { line, lastLine: line, form: "envelope", bytes: Buffer.from(text) };
   };
   return inputReader(open, convert, format === "lines" ? "; for binary lines, pass --format bytes" : "");
 }

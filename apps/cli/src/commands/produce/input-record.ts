@@ -34,7 +34,9 @@ export function toEnvelope(line: Buffer, options: InputOptions): string | null {
     fields.set(...keyField(Buffer.from(options.key), options));
   }
   if (options.header !== undefined) fields.set("headers", withHeaders(fields.get("headers"), options.header));
-  return `{${Array.from(fields, ([name, json]) => `"${name}":${json}`).join()}}`;
+  let members = "";
+  for (const [name, json] of fields) members += `${members === "" ? "" : ","}"${name}":${json}`;
+  return `{${members}}`;
 }
 
 function plainFields(line: Buffer, options: InputOptions): Map<string, string> {

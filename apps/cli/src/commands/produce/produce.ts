@@ -1,13 +1,13 @@
 /** `vitrine produce`: writes standard input or a file to a topic, and stops at the first batch with a failure. */
-import { createReadStream } from "node:fs";
-import { addAbortSignal, PassThrough } from "node:stream";
+import { createReadStream, fstatSync } from "node:fs";
+import { addAbortSignal, PassThrough, type Readable } from "node:stream";
 import { counted } from "@vitrine/core";
 import { withReleases } from "@vitrine/formats/files";
 import type { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { escapeText } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
-import { BatchSender } from "./batch-sender.ts";
+import { BatchSender, type InputError } from "./batch-sender.ts";
 import type { CsvInputOptions } from "./csv-reader.ts";
 import { type InputReader, lineReader } from "./input-reader.ts";
 import { SupersededRecords } from "./superseded-records.ts";
@@ -19,8 +19,8 @@ interface ProduceOptions extends CommonOptions, CsvInputOptions {
   readonly keyMessage?: string;
 }
 
-/** Input that arrives during a request collects here and becomes the next batch. No timer delays a record. */
-const READ_AHEAD_BYTES = 512 * 1024;
+/** Each read of a file is a round trip to another thread. */
+const FILE_CHUNK_BYTES = 256 * 1024;
 
 export async function produce(api: ClusterApi, topic: string, given: ProduceOptions): Promise<void> {
   checkOptions(given);
@@ -35,14 +35,22 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
     ? (await import("./csv-reader.ts")).csvReader(options)
     : lineReader({ ...options, ...(superseded && { superseded }) });
   const csvQuery = isCsv && (schema ?? key_schema) !== undefined ? { key: options.key } : {};
-  const sender = new BatchSender(api, topic, { partition, raw, schema, message, key_schema, key_message, ...csvQuery });
+  const query = { partition, raw, schema, message, key_schema, key_message, ...csvQuery };
   // Fails now, and not after the user has typed a record.
   await api.json("GET", "/session");
-  const signal = interruption();
+  const isTyped = !isFile(options.file) && process.stdin.isTTY;
+  if (isTyped) warn("Reading records from the terminal. Press Ctrl-D to finish.");
+  const showProgress = (text: string) => void (process.stderr.isTTY && !options.json && process.stderr.write(text));
+  const onWritten = () => showProgress(`${counted(sender.totals.written, "record")} written${isTyped ? "\n" : "\r"}`);
+  const sender: BatchSender = new BatchSender(api, topic, { query, signal: interruption(), onWritten });
   let isComplete = false;
   try {
-    isComplete = await sendInput(sender, reader, options, signal);
-    if (!isComplete) process.exitCode = EXIT.failed;
+    // A failed request also ends the input, and is then the error to report.
+    const invalid = await addInput(sender, reader, options.file)
+      .finally(() => sender.flush())
+      .finally(() => showProgress(isTyped ? "" : "\u001b[K"));
+    if (invalid !== null) sender.totals.errors.push(invalid);
+    isComplete = invalid === null;
   } catch (error) {
     if (error instanceof CommandError) {
       process.exitCode = error.exitCode;
@@ -59,6 +67,7 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
   const without = leftOut === 0 ? "" : `, without ${leftOut} whose key has a newer record in another partition`;
   const written = `Produced ${counted(totals.written, "record")} to ${topic}${without}`;
   if (!isComplete) {
+    process.exitCode ??= EXIT.failed;
     const rejected = totals.rejected > 0 ? `; ${totals.rejected} rejected` : "";
     const unconfirmed =
       totals.unconfirmed > 0 ? `; ${totals.unconfirmed} unconfirmed, which may have been written` : "";
@@ -118,44 +127,37 @@ function checkCsvOptions(options: ProduceOptions): void {
     throw new CommandError("With --format csv, --header cannot be combined with --schema or --key-schema.");
 }
 
-/** Returns whether every record was written. */
-async function sendInput(
-  sender: BatchSender,
-  reader: InputReader,
-  options: ProduceOptions,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const isFile = options.file !== undefined && options.file !== "-";
-  const isTyped = !isFile && process.stdin.isTTY;
-  if (isTyped) warn("Reading records from the terminal. Press Ctrl-D to finish.");
-  const send = async (step: Parameters<InputReader["read"]>[0]): Promise<boolean> => {
+const isFile = (file: string | undefined): file is string => file !== undefined && file !== "-";
+
+function openInput(file: string | undefined): Readable {
+  const options = { highWaterMark: FILE_CHUNK_BYTES };
+  if (isFile(file)) return createReadStream(file, options);
+  return fstatSync(0).isFile() ? createReadStream("", { ...options, fd: 0, autoClose: false }) : process.stdin;
+}
+
+/** Adds the records up to the first invalid one, whose error it returns. */
+async function addInput(sender: BatchSender, reader: InputReader, file?: string): Promise<InputError | null> {
+  const add = async (step: Parameters<InputReader["read"]>[0]): Promise<InputError | null> => {
     for (const item of reader.read(step)) {
-      if ("message" in item) {
-        if (await sender.flush()) sender.totals.errors.push(item);
-        return false;
-      }
-      if (!sender.hasRoomFor(item) && !(await sender.flush())) return false;
-      signal.throwIfAborted();
-      sender.add(item);
+      if ("message" in item) return item;
+      while (!sender.add(item)) await sender.room();
     }
-    return sender.flush();
+    sender.send();
+    return null;
   };
 
-  const source = isFile ? createReadStream(options.file) : process.stdin;
-  const input = addAbortSignal(signal, new PassThrough({ readableHighWaterMark: READ_AHEAD_BYTES }));
-  const name = isFile ? options.file : "standard input";
+  const source = openInput(file);
+  const input = addAbortSignal(sender.stopped, new PassThrough());
+  const name = isFile(file) ? file : "standard input";
   source.on("error", (error: Error) => input.destroy(new CommandError(`Cannot read ${name}: ${error.message}`)));
   source.pipe(input);
-  const showsProgress = process.stderr.isTTY && !options.json;
   try {
-    for await (const chunk of isFile ? input : withReleases(input, reader)) {
-      if (!(await send((chunk as Buffer | null) ?? "release"))) return false;
-      if (showsProgress)
-        process.stderr.write(`${counted(sender.totals.written, "record")} written${isTyped ? "\n" : "\r"}`);
+    for await (const chunk of isFile(file) ? input : withReleases(input, reader)) {
+      const invalid = await add((chunk as Buffer | null) ?? "release");
+      if (invalid !== null) return invalid;
     }
-    return await send("end");
+    return await add("end");
   } finally {
-    if (showsProgress && !isTyped) process.stderr.write("\u001b[K");
     source.destroy();
   }
 }

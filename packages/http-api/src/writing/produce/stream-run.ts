@@ -339,5 +339,5 @@ export interface StreamSource<Piece> {
   /** Throws a `ProblemError` for an invalid record. */
   readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null };
   /** UP3: lines of a log do not depend on each other, and their shipper cannot send the rest of a batch again. */
-  readonly continuesAfterInvalid?: true;
+  readonly continuesAfterInvalid?: boolean;
 }
