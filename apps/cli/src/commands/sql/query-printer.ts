@@ -31,6 +31,8 @@ export class QueryPrinter {
   readonly #format: RowFormat;
   readonly #signal: AbortSignal;
   readonly #table: TextTable;
+  /** What precedes each value in a JSON object, such as `,"TOTAL":`. */
+  readonly #memberHeads: readonly string[];
   /** The latest message for each reason. */
   readonly #notices = new Map<string, string>();
   readonly #shownNotices = new Map<string, string>();
@@ -42,6 +44,7 @@ export class QueryPrinter {
     this.#header = header;
     this.#format = format;
     this.#signal = signal;
+    this.#memberHeads = header.columns.map(({ name }, index) => `${index > 0 ? "," : ""}${JSON.stringify(name)}:`);
     const columns = header.columns.map(({ name, type }): TableColumn => {
       const kind = NUMERIC.test(type) ? "number" : /^(?:DATE|TIME)/.test(type) ? "time" : "text";
       return { name, kind, widthMin: this.#isPush ? PUSH_WIDTH_MIN[kind] : 0 };
@@ -100,8 +103,8 @@ export class QueryPrinter {
   }
 
   #object(row: readonly string[], isDeleted: boolean): string {
-    const members = this.#header.columns.map(({ name }, index) => `${JSON.stringify(name)}:${row[index]}`);
-    return `{${members.join(",")}${isDeleted ? ',"@deleted":true' : ""}}`;
+    const members = this.#memberHeads.reduce((text, head, index) => text + head + row[index], "");
+    return `{${members}${isDeleted ? ',"@deleted":true' : ""}}`;
   }
 
   #tombstone(row: readonly string[]): string[] {
