@@ -41,10 +41,10 @@ export async function commandRunner(define: (program: Command) => void, api: Htt
 
 /** What an action writes, and the exit code that it sets. */
 export async function captured(action: () => Promise<unknown>) {
-  const written = { stdout: "", stderr: "" };
+  const written = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const writes = (["stdout", "stderr"] as const).map((name) =>
     vi.spyOn(process[name], "write").mockImplementation((data, done?: unknown) => {
-      written[name] += Buffer.from(data).toString();
+      written[name].push(Buffer.from(data));
       if (typeof done === "function") done();
       return true;
     }),
@@ -54,7 +54,8 @@ export async function captured(action: () => Promise<unknown>) {
   const subscriptions = emitters.map((emitter) => vi.spyOn(emitter, "on").mockReturnThis());
   try {
     await action();
-    return { ...written, exitCode: process.exitCode ?? 0 };
+    const [bytes, stderr] = [Buffer.concat(written.stdout), Buffer.concat(written.stderr).toString()];
+    return { stdout: bytes.toString(), bytes, stderr, exitCode: process.exitCode ?? 0 };
   } finally {
     process.exitCode = undefined;
     for (const spy of [...writes, ...subscriptions]) spy.mockRestore();

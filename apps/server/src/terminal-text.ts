@@ -1,8 +1,7 @@
 /** Formats text for a terminal. Names and records are untrusted, so control characters are escaped. Pure. */
-import { isUtf8 } from "node:buffer";
 
 /** Control characters except tab, and the characters that reorder or break a line. */
-const UNSAFE = /(?!\t)[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+const UNSAFE = /[[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]--\t]/gv;
 
 const hex = (character: string, digits: number) => character.charCodeAt(0).toString(16).padStart(digits, "0");
 
@@ -11,8 +10,8 @@ export function escapeText(text: string): string {
   return text.replace(UNSAFE, (found) => (found === "\n" ? "\\n" : found === "\r" ? "\\r" : `\\u${hex(found, 4)}`));
 }
 
+/** For bytes that are not text. */
 export function escapeBytes(bytes: Buffer): string {
-  if (isUtf8(bytes)) return escapeText(bytes.toString());
   return bytes.toString("latin1").replace(/[^ -~]/g, (found) => `\\x${hex(found, 2)}`);
 }
 

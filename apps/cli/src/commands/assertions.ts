@@ -23,7 +23,8 @@ export async function waitForRecords(
   topic: string,
   { count, filter, timeout, ...format }: RecordsOptions,
 ): Promise<void> {
-  const query = { count, filter, wait: `${timeout}ms`, value_format: printedFormat(format) };
+  const printed = printedFormat(format);
+  const query = { count, filter, wait: `${timeout}ms`, value_format: printed === "json" ? "base64" : printed };
   const text = await api
     .text("GET", `${topicPath(topic)}/contents`, { query, timeoutMs: timeout + RESPONSE_MS })
     .catch((error: unknown) => {
@@ -33,9 +34,7 @@ export async function waitForRecords(
       throw new CommandError(`the wait timed out after ${timeout} ms`);
     });
   if (api.warning) warn(api.warning);
-  await new RecordPrinter(api, topic, format, interruption()).print(
-    parseReply(text, query.value_format !== "base64").records,
-  );
+  await new RecordPrinter(api, topic, format, interruption()).print(parseReply(text).records);
 }
 
 export async function waitForGroup(

@@ -18,7 +18,7 @@ import { cacheHeaders } from "../http/caching.ts";
 import { valueLines, valueText, valuesRaw } from "../reading/records/format.ts";
 import { readRecord, sharedLines, wireLines, withVersion } from "../reading/records/record-json.ts";
 import { valueNdjson } from "../reading/records/value-ndjson.ts";
-import { inFormat } from "../schemas/decoded-records.ts";
+import { type DecodedRecord, inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../reading/records/position-headers.ts";
 import {
   findTopicToRead,
@@ -241,7 +241,10 @@ async function keyed(
 }
 
 function sendValues(reply: FastifyReply, type: string, topic: TopicInfo, result: ReadResult, options: ReadOptions) {
-  const all = result.parts.flatMap((part) => part.records);
+  const all: DecodedRecord[] = result.parts.flatMap((part) => part.records);
+  // A bare value has no `schema_fault`.
+  if (all.some(({ schemaError, decodedKey: key }) => schemaError !== undefined || (key && "fault" in key)))
+    reply.header("vitrine-warning", "a record cannot be decoded and is returned as stored; /records has the reason");
   switch (type) {
     case "raw":
       return reply.header("content-disposition", "attachment").type("application/octet-stream").send(valuesRaw(all));

@@ -25,11 +25,14 @@ export async function consume(api: ClusterApi, topic: string, options: ConsumeOp
   const signal = interruption();
   const printer = new RecordPrinter(api, topic, options, signal);
   // Fails at once on a wrong address or topic; later failures are retried.
-  await api.json("GET", topicPath(topic), { signal });
+  if (!exitAtEnd) await api.json("GET", topicPath(topic), { signal });
   const ends = exitAtEnd ? await endOffsets(api, topic, partitions, signal) : null;
   if (process.stdout.isTTY && group === undefined && "offset" in start && start.offset === "latest" && !exitAtEnd)
     warn(`Waiting for new records in ${topic}. Use --from-beginning to include existing ones.`);
-  const plan = { api, topic, printer, isDecoded: printer.readsDecoded, ends, signal };
+  // A page that was requested ahead would keep the process alive.
+  using stack = new DisposableStack();
+  const ended = stack.adopt(new AbortController(), (controller) => controller.abort()).signal;
+  const plan = { api, topic, printer, ends, signal: AbortSignal.any([signal, ended]) };
   await (group === undefined ? readPartitions(plan, start, partitions) : readAsMember(plan, group, from));
 }
 

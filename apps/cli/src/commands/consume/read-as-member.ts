@@ -70,8 +70,8 @@ class Member {
 
   /** Prints and commits one poll. Returns whether all assigned partitions have reached their end offsets. */
   async handle(text: string): Promise<boolean> {
-    const { topic, printer, isDecoded, ends } = this.#plan;
-    const { reply, records } = parseReply<MemberRecordsReply>(text, isDecoded);
+    const { topic, printer, ends } = this.#plan;
+    const { records, ...reply } = parseReply<MemberRecordsReply>(text);
     const isRecreated = reply.gaps?.some(({ reason }) => reason === "topic_recreated") === true;
     if (reply.rebalanced || isRecreated) this.#forgetOffsets();
     // The new topic may never reach the old one's end offsets.

@@ -3,24 +3,23 @@ import { FilteredRecord, parseRecordFilter, type RecordFilter } from "@vitrine/a
 import type { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { warn, write } from "../run-command.ts";
-import { type ConsumedRecord, filterSource } from "./consumed-record.ts";
-import { type FormatOptions, formatRecord } from "./format-record.ts";
+import { type ConsumedRecord, type Content, filterSource } from "./consumed-record.ts";
+import { type FormatOptions, formatRecord, joined } from "./format-record.ts";
 import { storedForms } from "./stored-records.ts";
 
 export interface PrintOptions extends FormatOptions {
   readonly filter?: string;
   readonly maxMessages?: number;
-  readonly decode?: boolean;
 }
 
 /** Offsets advance per write, so this is about the most that an interrupted group member prints twice. */
-const WRITE_BYTES = 16 * 1024;
+const WRITE_LENGTH = 16 * 1024;
 const PAGE_RECORDS = 5_000;
 
-/** The `value_format` of the output. That of `--json` and `--raw` is for copying, so it has the stored bytes. */
-export function printedFormat({ decode, json, raw }: PrintOptions): "auto" | "schema" | "base64" {
-  if (decode === undefined) return json || raw ? "base64" : "auto";
-  return decode ? "schema" : "base64";
+/** The `value_format` of the output. That of `--json` and `--raw` is for copying, so it is `json`, which never decodes. */
+export function printedFormat({ decode, json, raw }: PrintOptions): "auto" | "schema" | "json" {
+  if (decode === undefined) return json || raw ? "json" : "auto";
+  return decode ? "schema" : "json";
 }
 
 export class RecordPrinter {
@@ -49,15 +48,21 @@ export class RecordPrinter {
     return this.#remaining === 0;
   }
 
-  /** A filter needs the decoded records, even if they are printed as stored. */
-  get readsDecoded(): boolean {
-    return printedFormat(this.#options) !== "base64" || this.#matches !== null;
+  mayEndWith(records: readonly ConsumedRecord[]): boolean {
+    return records.length >= this.#remaining;
   }
 
-  /** Query parameters for the next read. */
+  /** Query parameters for the next read. A filter needs the decoded records, even if they are printed as stored. */
   get query(): { readonly limit: number; readonly value_format: string } {
     const limit = this.#matches === null ? Math.min(PAGE_RECORDS, this.#remaining) : PAGE_RECORDS;
     return { limit, value_format: this.#matches === null ? printedFormat(this.#options) : "schema" };
+  }
+
+  /** Query parameters with which a read of values has exactly the output; null if that needs the records. */
+  get valuesQuery(): { readonly raw: boolean; readonly value_format: string } | null {
+    const { json, verbose, keySeparator, filter, maxMessages, raw = false } = this.#options;
+    if (process.stdout.isTTY || (json ?? verbose ?? keySeparator ?? filter ?? maxMessages) !== undefined) return null;
+    return { raw, value_format: printedFormat(this.#options) };
   }
 
   /** Calls `onHandled` for each record, in order, once it has been written out or filtered out. */
@@ -68,17 +73,17 @@ export class RecordPrinter {
     const selected = await this.#select(records);
     for (let at = 0; at < records.length && !this.isDone;) {
       const from = at;
-      const lines: Buffer[] = [];
-      for (let bytes = 0; at < records.length && bytes < WRITE_BYTES && !this.isDone; at++) {
+      const lines: Content[] = [];
+      for (let length = 0; at < records.length && length < WRITE_LENGTH && !this.isDone; at++) {
         const record = selected ? selected.get(records[at]!) : records[at];
         if (record === undefined) continue;
         this.#checkSchema(record);
         const line = formatRecord(this.#topic, record, this.#options, process.stdout.isTTY);
         lines.push(line);
-        bytes += line.length;
+        length += line.length;
         this.#remaining--;
       }
-      if (lines.length > 0) await write(Buffer.concat(lines), this.#signal);
+      if (lines.length > 0) await write(joined(lines), this.#signal);
       for (const record of records.slice(from, at)) onHandled(record);
     }
   }
@@ -103,9 +108,8 @@ export class RecordPrinter {
   #checkSchema(record: ConsumedRecord): void {
     const { value, schema_fault, key_schema_fault } = record;
     this.#reportUndecoded(record, schema_fault ?? key_schema_fault);
-    const isFramed =
-      this.#options.decode === undefined && value !== null && value.length >= 5 && value.readUInt16BE() === 0;
-    if (this.#hasWarned || !isFramed || !process.stdout.isTTY) return;
+    if (this.#hasWarned || this.#options.decode !== undefined || !process.stdout.isTTY) return;
+    if (value === null || value.length < 5 || !value.toString().startsWith("\0\0")) return;
     this.#hasWarned = true;
     warn("These values appear to use a registered schema. Pass --decode to see them as JSON.");
   }

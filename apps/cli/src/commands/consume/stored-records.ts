@@ -9,7 +9,7 @@ interface Source {
   readonly topic: string;
   readonly signal: AbortSignal;
   /** With `auto`, a record stays decoded if it has the topic's own schema. */
-  readonly format: "auto" | "base64";
+  readonly format: "auto" | "json";
 }
 
 const PAGE_RECORDS_MAX = 5_000;
@@ -22,9 +22,9 @@ export async function storedForms(
   const forms = new Map<ConsumedRecord, ConsumedRecord>();
   const decoded: ConsumedRecord[] = [];
   for (const record of records) {
-    const { encoding: _encoding, schema_fault: _fault, key_schema_fault: _keyFault, ...plain } = record;
-    const isOwn = record.schema?.subject === `${source.topic}-value` && record.keyJson === null;
-    if (record.schema === undefined && record.keyJson === null) forms.set(record, plain);
+    const { schema_fault: _fault, key_schema_fault: _keyFault, ...plain } = record;
+    const isOwn = record.schema?.subject === `${source.topic}-value` && record.key_json === undefined;
+    if (record.schema === undefined && record.key_json === undefined) forms.set(record, plain);
     else if (isOwn && source.format === "auto") forms.set(record, record);
     else decoded.push(record);
   }
@@ -50,5 +50,5 @@ async function readPage({ api, topic, signal, format }: Source, partition: numbe
   const limit = Math.min(PAGE_RECORDS_MAX, count);
   const query = { partitions: partition, offset, limit, value_format: format, clamp: true };
   const text = await retrying(() => api.text("GET", `${topicPath(topic)}/records`, { query, signal }), { signal });
-  return parseReply<ReadReply>(text, format === "auto").records;
+  return parseReply<ReadReply>(text).records;
 }
