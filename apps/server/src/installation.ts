@@ -1,7 +1,7 @@
 /** Paths of this installation's parts: source files in a checkout, built files in the package. */
 import { retainCompileCache } from "./compile-cache.ts";
 
-// Every process loads this first, as an ES module. An import would run each getter of `node:fs`, and load other modules.
+// Every process loads this first, as an ES module. An import would run each getter of `node:fs`, which load more.
 const { accessSync, constants, statSync } = process.getBuiltinModule("node:fs");
 const { join, resolve } = process.getBuiltinModule("node:path");
 

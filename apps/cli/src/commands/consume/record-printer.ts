@@ -16,7 +16,7 @@ export interface PrintOptions extends FormatOptions {
 const WRITE_LENGTH = 16 * 1024;
 const PAGE_RECORDS = 5_000;
 
-/** The `value_format` of the output. That of `--json` and `--raw` is for copying, so it is `json`, which never decodes. */
+/** The `value_format` of the output. `json` never decodes: `--json` and `--raw` are for copying the stored bytes. */
 export function printedFormat({ decode, json, raw }: PrintOptions): "auto" | "schema" | "json" {
   if (decode === undefined) return json || raw ? "json" : "auto";
   return decode ? "schema" : "json";
