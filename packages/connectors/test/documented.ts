@@ -1,5 +1,5 @@
 /** The configurations of the manual, so that tests run what people copy. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 
 const MANUAL = new URL("../../../apps/docs/connect/", import.meta.url);
 
@@ -7,8 +7,7 @@ export type Configuration = Readonly<Record<string, string>>;
 
 /** Each ```json block that names a `connector.class`, from the connectors' pages, in the order of each page. */
 export function documentedConfigurations(): Configuration[] {
-  const pages = readdirSync(MANUAL).filter((name) => /^connector-.*\.md$/.test(name));
-  const text = pages.toSorted().map((name) => readFileSync(new URL(name, MANUAL), "utf8"));
+  const text = ["connectors.md", "databases.md"].map((name) => readFileSync(new URL(name, MANUAL), "utf8"));
   return [...text.join("\n").matchAll(/```json\n([\s\S]*?)```/g)]
     .map(([, block]) => JSON.parse(block!) as Configuration)
     .filter((configuration) => "connector.class" in configuration);
