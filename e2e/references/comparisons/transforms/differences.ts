@@ -1,4 +1,4 @@
-/** The deliberate differences from Kafka and Debezium. The manual's page on transforms lists them for users. */
+/** The deliberate differences from Kafka and Debezium. */
 import { isDeepStrictEqual } from "node:util";
 import { type Case, normalizedJson, type Outcome } from "./run-case.ts";
 
