@@ -7,23 +7,49 @@
 /** Up to this length, with its quotes, JavaScript engines copy a slice instead of pointing into the text. */
 const COPIED_CHARS_MAX = 14;
 
+/** Reads the value that begins at `at`, and returns the index after it. */
+type ReadValue = (at: number) => number;
+
 /** Maps each property name of the object at `at` to its raw JSON value. */
 export function memberSlices(text: string, at: number): Map<string, string> {
   const members = new Map<string, string>();
-  let i = skipSpace(text, at) + 1;
-  while (i < text.length) {
-    i = skipSpace(text, i);
-    if (text[i] !== '"') break;
-    const nameEnd = skipValue(text, i);
+  readMembers(text, at, members);
+  return members;
+}
+
+/**
+ * The `memberSlices` of an object, and of each object in its array `listName`, such as a frame and its records. It
+ * scans the text once, where slicing level by level would scan it three times.
+ */
+export function listSlices(text: string, listName: string) {
+  const members = new Map<string, string>();
+  const items: Map<string, string>[] = [];
+  const readItem: ReadValue = (at) => readMembers(text, at, items[items.push(new Map()) - 1]!);
+  readMembers(text, 0, members, (name, at) =>
+    name === listName ? readItems(text, at, readItem) : skipValue(text, at),
+  );
+  return { members, items };
+}
+
+/** Returns the index after the object. */
+function readMembers(
+  text: string,
+  at: number,
+  members: Map<string, string>,
+  read?: (name: string, at: number) => number,
+): number {
+  let i = skipSpace(text, skipSpace(text, at) + 1);
+  while (text[i] === '"') {
+    const nameEnd = skipString(text, i);
     const name = parseSlice(text.slice(i, nameEnd)) as string;
     const from = skipSpace(text, skipSpace(text, nameEnd) + 1);
-    const to = skipValue(text, from);
+    const to = read?.(name, from) ?? skipValue(text, from);
     members.set(name, text.slice(from, to));
     i = skipSpace(text, to);
     if (text[i] !== ",") break;
-    i++;
+    i = skipSpace(text, i + 1);
   }
-  return members;
+  return i + 1;
 }
 
 /** As `JSON.parse`, whose call costs more than a plain name or number does to convert. An absent member is null. */
@@ -38,15 +64,23 @@ export function parseSlice(json: string | undefined): unknown {
 /** Raw texts of the items of the array that begins at `at`. */
 export function itemSlices(text: string, at: number): string[] {
   const items: string[] = [];
+  readItems(text, at, (from) => {
+    const to = skipValue(text, from);
+    items.push(text.slice(from, to));
+    return to;
+  });
+  return items;
+}
+
+/** Returns the index after the array. */
+function readItems(text: string, at: number, read: ReadValue): number {
   let i = skipSpace(text, skipSpace(text, at) + 1);
   while (i < text.length && text[i] !== "]") {
-    const to = skipValue(text, i);
-    items.push(text.slice(i, to));
-    i = skipSpace(text, to);
+    i = skipSpace(text, read(i));
     if (text[i] !== ",") break;
     i = skipSpace(text, i + 1);
   }
-  return items;
+  return i + 1;
 }
 
 /** Index after the value that begins at `at`; always beyond `at`. */

@@ -1,7 +1,7 @@
 import { parseValue, type ReadRecord, SENDER_HEADER } from "@vitrine/api";
 import type { ConsumerRecord } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
-import { itemSlices, memberSlices, parseSlice } from "./json-slices.ts";
+import { listSlices, parseSlice } from "./json-slices.ts";
 import { storedJson } from "./stored-json.ts";
 
 /** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
@@ -39,12 +39,12 @@ export interface RecordBatch {
 
 /** Parses a `records` frame without parsing the record values. */
 export function parseRecordsFrame(text: string): RecordBatch {
-  const frame = memberSlices(text, 0);
+  const { members: frame, items } = listSlices(text, "r");
   const field = (name: string) => parseSlice(frame.get(name));
   return {
     topic: field("topic") as string | null,
     partition: field("p") as number,
-    records: itemSlices(frame.get("r") ?? "[]", 0).map(parseRecord),
+    records: items.map(parseRecord),
     next: field("next") as string,
     highWatermark: field("hw") as number,
     lag: field("lag") as number,
@@ -52,8 +52,7 @@ export function parseRecordsFrame(text: string): RecordBatch {
   };
 }
 
-function parseRecord(text: string): TailRecord {
-  const members = memberSlices(text, 0);
+function parseRecord(members: ReadonlyMap<string, string>): TailRecord {
   const field = (name: string) => parseSlice(members.get(name));
   const encoding = (field("enc") as TailRecord["encoding"] | null) ?? "json";
   const tombstone = field("tomb") === true;

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Backoff, parseRecordsFrame, sseEvents } from "../src/index.ts";
-import { itemSlices, memberSlices } from "../src/json-slices.ts";
+import { itemSlices, listSlices, memberSlices } from "../src/json-slices.ts";
 
 const spaced = (value: unknown) => fc.constantFrom(JSON.stringify(value), JSON.stringify(value, null, 1));
 
@@ -28,11 +28,24 @@ test("properties and items are sliced correctly, whatever their strings contain"
   );
 });
 
+test("an object's list of objects is sliced as it is level by level", () => {
+  const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 2 }));
+  const frame = fc.record({ before: object, r: fc.array(object), after: fc.jsonValue({ maxDepth: 2 }) });
+  fc.assert(
+    fc.property(frame.chain(spaced), (text) => {
+      const members = memberSlices(text, 0);
+      const items = itemSlices(members.get("r")!, 0).map((item) => memberSlices(item, 0));
+      expect(listSlices(text, "r")).toEqual({ members, items });
+    }),
+  );
+});
+
 test("scanning invalid JSON terminates", async () => {
   await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom("{", "}", "[", "]", '"', "\\", ",", ":", "a", " ") }), (text) => {
       try {
         memberSlices(text, 0);
+        listSlices(`{"r":${text}`, "r");
       } catch (error) {
         expect(error).toBeInstanceOf(SyntaxError);
       }
