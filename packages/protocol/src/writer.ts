@@ -72,7 +72,8 @@ export class Writer {
   }
 
   #grow(used: number): void {
-    const next = Buffer.allocUnsafeSlow(Math.max(this.at, this.#buffer.length * 2));
+    // Without room to spare, the byte that follows a large record batch would double the buffer and copy the batch.
+    const next = Buffer.allocUnsafeSlow(Math.max(this.at + FIRST_CAPACITY, this.#buffer.length * 2));
     this.#buffer.copy(next, 0, 0, used);
     this.#buffer = next;
     this.#view = viewOf(next);
