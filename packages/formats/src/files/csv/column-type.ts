@@ -77,8 +77,13 @@ export class Column {
   #typeOf(cells: readonly Cell[], allowsRemarks = false): InferredType {
     const numbers: Cell[] = [];
     const remarks = new Map<string, Cell>();
-    for (const { line, text: written } of cells) {
-      const text = written.trim();
+    for (const cell of cells) {
+      if (PLAIN_NUMBER.test(cell.text)) {
+        numbers.push(cell);
+        continue;
+      }
+      const { line } = cell;
+      const text = cell.text.trim();
       if (text === "") continue;
       if (hasLeadingZero(text)) return "string";
       if (isNumber(text)) numbers.push({ line, text });
@@ -102,7 +107,8 @@ export class Column {
 
   #notationOf(numbers: readonly Cell[]): InferredType {
     const marked = numbers.filter(({ text }) => /[.,]|[eE][+-]/.test(text));
-    if (marked.length === 0) return numbers.some(({ text }) => resemblesCode(text)) ? "string" : "integer";
+    if (marked.length === 0)
+      return numbers.some(({ text }) => !PLAIN_INTEGER.test(text) && resemblesCode(text)) ? "string" : "integer";
     const notPoint = marked.find(({ text }) => !PLAIN_NUMBER.test(text) && numberJson(text, "point") === null);
     const notComma = marked.find(({ text }) => numberJson(text, "comma") === null);
     const withPoint = marked.some(({ text }) => text.includes("."));

@@ -11,7 +11,8 @@ import { columnNames, detectDialect, rejectTitle, type SyntaxOptions, type TextR
 
 const SHOWN_NAMES_MAX = 50;
 /** Quotes, backslashes and control characters. Strictly decoded text has no unpaired surrogate. */
-const ESCAPED_IN_JSON = /[^ !#-[\]-\uffff]/;
+// oxlint-disable-next-line no-control-regex
+const ESCAPED_IN_JSON = /["\\\0-\x1f]/;
 
 export interface TableOptions extends SyntaxOptions {
   /** Without a header, rows become arrays, and columns are named by their numbers from 1. */
