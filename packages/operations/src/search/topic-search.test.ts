@@ -180,12 +180,14 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
     return call(ApiKey.Fetch, { ...(body as FetchRequest), maxBytes: 1 }, options);
   };
   Object.assign(engine, { call: oneBatchAtATime });
-  // Both the log start and the start of the range are inside a batch.
-  const starts = [50, 30];
+  // Both the log start and the start of each range are inside a batch.
   await new Admin(engine).deleteRecords({ topic: "long", partition: 0 }, 50);
-  const ranges = new Map(ends.map((until, partition) => [partition, { from: 30, until }]));
   for (let round = 0; round < 14; round++) {
-    const [order, every] = [round % 2 === 1 ? "newest" : "oldest", draws.pick([1, 2, 50])] as const;
+    const from = round < 4 ? 30 : 50;
+    const ranges = new Map(ends.map((until, partition) => [partition, { from, until }]));
+    const starts = [50, from];
+    const [order, isCut] = [round % 2 === 1 ? "newest" : "oldest", round % 4 >= 2] as const;
+    const every = isCut ? 1 : draws.pick([1, 2, 50]);
     [fetches, failAt, abortAt] = round < 2 ? [0, -1, -1] : [0, draws.between(1, 20), draws.between(1, 20)];
     const running = new TopicSearch(engine, {
       ...UNFILTERED,
@@ -195,7 +197,7 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
       isolation: "committed",
       limit: Infinity,
       allows: ({ offset }) => offset % every === 0,
-      ...(round % 4 >= 2 && { heldBytesMax: draws.between(1, 400_000) }),
+      ...(isCut && { heldBytesMax: draws.between(1, 200_000) }),
     });
     const found: number[][] = [[], []];
     while (!running.isDone) {
@@ -210,7 +212,7 @@ test("fetching ahead loses and repeats nothing when fetches fail, steps are abor
       ),
     );
     expect(found, `round ${round}`).toEqual(order === "oldest" ? expected : expected.map((one) => one.toReversed()));
-    expect(running.progress.deleted).toBe(20);
+    expect(running.progress.deleted ?? 0).toBe(50 - from);
     // Only the first window of each partition ends inside a batch, and one fetch finds the log start.
     if (round < 2) expect(fetches).toBeLessThanOrEqual(batchCount + ends.length + 1);
   }
