@@ -218,6 +218,21 @@ test.each([
   expect(finds(text, { ...order, value: () => "other" })).toBe(false);
 });
 
+test("a text is found within one part of a record, in any case and behind escapes (FL1)", () => {
+  const random = seededRandom(2);
+  const units = ["a", "B", "ß", "Σ", "\u212a", "İ", "é", "É", "😀", "/", "\0"];
+  const anyText = (length: number) => Array.from({ length }, () => units[random.nextUint32() % units.length]).join("");
+  const escaped = (text: string) =>
+    text.replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  for (let round = 0; round < 2_000; round++) {
+    const [key, value, name, header, text] = [anyText(3), anyText(9), anyText(2), anyText(3), anyText(2)];
+    const stored = round % 2 === 0 ? value : escaped(value);
+    const source = { ...order, key: () => key, value: () => stored, headers: () => [[name, header] as const] };
+    const isFound = [key, value, stored, name, header].some((part) => part.toLowerCase().includes(text.toLowerCase()));
+    expect(finds(`"${text}"`, source), JSON.stringify({ key, stored, name, header, text })).toBe(isFound);
+  }
+});
+
 test("numbers compare as the integers that their digits spell, however they round (FL4)", () => {
   const random = seededRandom(1);
   const pick = <Item>(items: readonly Item[]) => items[random.nextUint32() % items.length]!;

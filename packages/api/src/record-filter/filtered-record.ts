@@ -19,7 +19,7 @@ export type FilterValue = unknown;
 
 export class FilteredRecord {
   readonly #source: FilterSource;
-  #lower: string | null = null;
+  #lower: string[] | null = null;
   #key: Members | null = null;
   #value: Members | null = null;
 
@@ -33,8 +33,9 @@ export class FilteredRecord {
 
   /** Case-insensitive search of the key, value and headers. `text` must be in lower case. */
   contains(text: string): boolean {
-    this.#lower ??= this.#allText().toLowerCase();
-    return this.#lower.includes(text);
+    this.#lower ??= this.#searchableParts();
+    for (const part of this.#lower) if (part.includes(text)) return true;
+    return text === "";
   }
 
   /**
@@ -60,22 +61,21 @@ export class FilteredRecord {
     }
   }
 
-  /** Joined with NUL, so that a match cannot span two parts. */
-  #allText(): string {
-    let text = withPart(withPart(null, searchableForms(this.#source.key())), searchableForms(this.#source.value()));
-    for (const [name, value] of this.#source.headers()) text = withPart(withPart(text, name), value ?? "");
-    return text ?? "";
+  /** In lower case. A match cannot span two of them. */
+  #searchableParts(): string[] {
+    const parts: string[] = [];
+    addSearchableForms(parts, this.#source.key());
+    addSearchableForms(parts, this.#source.value());
+    for (const [name, value] of this.#source.headers()) parts.push(name.toLowerCase(), value?.toLowerCase() ?? "");
+    return parts;
   }
 }
 
-function withPart(text: string | null, part: string | null): string | null {
-  return text === null || part === null ? (text ?? part) : `${text}\u0000${part}`;
-}
-
 /** The text, and its unescaped form if it has JSON escapes, so that a search for Zoë also finds the escaped name. */
-function searchableForms(text: string | null): string | null {
-  if (text === null || !text.includes("\\")) return text;
-  return withPart(text, text.replaceAll(/\\(?:u([\da-f]{4})|(["\\/]))/gi, unescaped));
+function addSearchableForms(parts: string[], text: string | null): void {
+  if (text === null) return;
+  parts.push(text.toLowerCase());
+  if (text.includes("\\")) parts.push(text.replaceAll(/\\(?:u([\da-f]{4})|(["\\/]))/gi, unescaped).toLowerCase());
 }
 
 function unescaped(_escape: string, code: string | undefined, letter: string | undefined): string {
