@@ -14,7 +14,9 @@ const SPLITTER = 2 ** 27 + 1;
 export function addTerm(sum: Expansion, term: number): void {
   let carry = term;
   let length = 0;
-  for (const part of sum) {
+  // An iterator over an array that is being written takes several times as long.
+  for (let at = 0, count = sum.length; at < count; at++) {
+    const part = sum[at]!;
     const high = carry + part;
     const low = Math.abs(carry) < Math.abs(part) ? carry - (high - part) : part - (high - carry);
     if (low !== 0) sum[length++] = low;
