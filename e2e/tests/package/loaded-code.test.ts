@@ -1,4 +1,5 @@
 /** The code that a start loads. Start-up time and memory follow it, and it is the same on every machine. */
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -28,7 +29,8 @@ const ON_DEMAND = [
 /** Runs in every thread, and logs each chunk that it runs. */
 const RECORDER = `
 const { Script } = require("node:vm");
-const log = (name) => require("node:fs").appendFileSync(__filename + ".log", JSON.stringify([process.argv[1], name]) + ",");
+const program = () => process.argv[2] === "topics" ? "command" : process.argv[1];
+const log = (name) => require("node:fs").appendFileSync(__filename + ".log", JSON.stringify([program(), name]) + ",");
 require("node:vm").Script = function (source, options) {
   if (options?.filename?.endsWith(".cjs")) log(options.filename);
   return new Script(source, options);
@@ -36,7 +38,7 @@ require("node:vm").Script = function (source, options) {
 process.on("exit", () => process.moduleLoadList.some((name) => name.includes("undici")) && log("undici"));
 `;
 
-/** The chunks of each program, until the first write. */
+/** The chunks of each program, until the first write. Those of a short command are under `command`. */
 async function loadedBy(brokers: number): Promise<Map<string, Set<string>>> {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-loaded-"));
   onTestFinished(() => rmSync(dir, { recursive: true }));
@@ -47,6 +49,8 @@ async function loadedBy(brokers: number): Promise<Map<string, Set<string>>> {
   {
     await using cluster = await startCluster({ entry: join(build, "vitrine.js"), ephemeral: brokers === 1, args, env });
     expect((await cluster.fetch("/topics/orders/values", { method: "POST", body: "first" })).status).toBe(201);
+    const command = [join(build, "vitrine.js"), "topics", "list", "--url", cluster.url];
+    execFileSync(process.execPath, command, { env: { ...process.env, ...env } });
   }
   const loads = JSON.parse(`[${readFileSync(`${recorder}.log`, "utf8").slice(0, -1)}]`) as [string, string][];
   const byProgram = Map.groupBy(loads, ([program]) => basename(program, ".js"));
@@ -60,7 +64,7 @@ function areasIn(sources: readonly string[]): string[] {
 }
 
 test.each([
-  [1, { vitrine: 5_000, "storage-thread": 400 }],
+  [1, { vitrine: 5_000, "storage-thread": 400, command: 350 }],
   [3, { vitrine: 550, broker: 4_900, "gateway-main": 4_700 }],
 ])("a start with --brokers %i loads no optional area, and at most these kilobytes: %j", async (brokers, limits) => {
   expect(areasIn([...chunks.values()])).toEqual(ON_DEMAND);
