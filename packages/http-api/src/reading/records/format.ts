@@ -74,11 +74,18 @@ export function headersJson(headers: readonly RecordHeader[]): string {
 }
 
 const EMPTY = new Uint8Array(0);
-const LF = Buffer.from("\n");
+const LF = 0x0a;
 
 /** Raw values, one per line, so that a body produced as lines round-trips exactly. A tombstone is an empty line. */
 export function valueLines(records: readonly LogRecord[]): Buffer {
-  return Buffer.concat(records.flatMap((record) => [record.value ?? EMPTY, LF]));
+  const lines = Buffer.allocUnsafe(records.reduce((bytes, { value }) => bytes + (value?.length ?? 0) + 1, 0));
+  let at = 0;
+  for (const { value } of records) {
+    if (value !== null) lines.set(value, at);
+    at += value?.length ?? 0;
+    lines[at++] = LF;
+  }
+  return lines;
 }
 
 /** Raw values without separators. */
