@@ -11,11 +11,11 @@ import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-
 import { Batch, type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 
 /**
- * The server idles between two requests, so a quick one on this host is followed by a larger one. On a network, a proxy
- * may limit a body to 1 MiB.
+ * The server idles between two requests, so on this host a batch grows to what can be written in `BATCH_MS`. On a
+ * network it stays at `LINE_BYTES_MAX`, because a proxy may limit a body to 1 MiB.
  */
 const LOCAL_BATCH_BYTES_MAX = 8_000_000;
-const QUICK_REQUEST_MS = 1_000;
+const BATCH_MS = 5_000;
 const ERRORS_MAX = 10;
 /** One summary instead of a receipt for each record, and no further line after an invalid one. */
 const PREFER = { prefer: "return=minimal, handling=strict" };
@@ -60,6 +60,9 @@ export class BatchSender {
   readonly #path: string;
   readonly #options: SenderOptions;
   readonly #failure = new AbortController();
+  readonly #bufferBytes: number;
+  /** The buffer of the last written batch. Fresh memory is slow to fill, and causes garbage collections. */
+  #spare: Buffer<ArrayBuffer> | null = null;
   #next: Batch | null = null;
   #inFlight: Promise<void> | null = null;
   #batchBytesMax = LINE_BYTES_MAX;
@@ -68,13 +71,15 @@ export class BatchSender {
     this.#api = api;
     this.#path = topicPath(topic);
     this.#options = options;
+    this.#bufferBytes = isLoopback(new URL(api.location.url).hostname) ? LOCAL_BATCH_BYTES_MAX : LINE_BYTES_MAX;
     this.stopped = AbortSignal.any([options.signal, this.#failure.signal]);
   }
 
   /** Returns false if the record must wait for `room`. */
   add(record: InputRecord): boolean {
-    if (this.#next !== null) return this.#next.add(record);
-    this.#next = new Batch(record, this.#batchBytesMax);
+    if (this.#next !== null) return this.#next.add(record, this.#batchBytesMax);
+    this.#next = new Batch(record, this.#spare ?? Buffer.allocUnsafe(this.#bufferBytes));
+    this.#spare = null;
     return true;
   }
 
@@ -137,9 +142,8 @@ export class BatchSender {
       totals.last_line = batch.lastLines[count - 1]!;
       totals.unconfirmed += count - (totals.written - before.written) - (totals.rejected - before.rejected);
     }
-    const grows =
-      performance.now() - startMs < QUICK_REQUEST_MS && isLoopback(new URL(this.#api.location.url).hostname);
-    this.#batchBytesMax = grows ? Math.min(2 * this.#batchBytesMax, LOCAL_BATCH_BYTES_MAX) : LINE_BYTES_MAX;
+    this.#batchBytesMax = Math.max(LINE_BYTES_MAX, (batch.body.length * BATCH_MS) / (performance.now() - startMs));
+    if (batch.buffer.length === this.#bufferBytes) this.#spare = batch.buffer;
     return totals.written - before.written === batch.lines.length;
   }
 

@@ -27,35 +27,37 @@ export class Batch {
   readonly isLarge: boolean;
   readonly lines: number[] = [];
   readonly lastLines: number[] = [];
-  readonly #buffer: Buffer<ArrayBuffer>;
+  readonly buffer: Buffer<ArrayBuffer>;
   #length: number;
 
-  constructor(first: InputRecord, bytesMax: number) {
+  /** It overwrites `spare`, unless that is too small for the first record. */
+  constructor(first: InputRecord, spare: Buffer<ArrayBuffer>) {
     const head = typeof first.form === "string" ? "" : first.form.head;
+    const neededBytes = Buffer.byteLength(head) + first.bytes.length + 1;
     this.form = first.form;
     this.isLarge = first.bytes.length > LINE_BYTES_MAX;
-    this.#buffer = Buffer.allocUnsafe(Buffer.byteLength(head) + (this.isLarge ? first.bytes.length : bytesMax) + 1);
-    this.#length = this.#buffer.write(head);
+    this.buffer = neededBytes <= spare.length ? spare : Buffer.allocUnsafe(neededBytes);
+    this.#length = this.buffer.write(head);
     this.#append(first);
   }
 
   get body(): Uint8Array<ArrayBuffer> {
-    return this.#buffer.subarray(0, this.#length);
+    return this.buffer.subarray(0, this.#length);
   }
 
   /** Returns false if the record needs another batch. */
-  add(record: InputRecord): boolean {
+  add(record: InputRecord, bytesMax: number): boolean {
     const { length } = record.bytes;
-    const hasRoom = this.lines.length < RECORDS_MAX && this.#length + length < this.#buffer.length;
-    if (!hasRoom || record.form !== this.form || length > LINE_BYTES_MAX) return false;
+    const hasRoom = this.lines.length < RECORDS_MAX && this.#length + length < Math.min(bytesMax, this.buffer.length);
+    if (!hasRoom || this.isLarge || record.form !== this.form || length > LINE_BYTES_MAX) return false;
     this.#append(record);
     return true;
   }
 
   #append({ line, lastLine, bytes }: InputRecord): void {
-    this.#buffer.set(bytes, this.#length);
+    this.buffer.set(bytes, this.#length);
     this.#length += bytes.length;
-    this.#buffer[this.#length++] = LF;
+    this.buffer[this.#length++] = LF;
     this.lines.push(line);
     this.lastLines.push(lastLine);
   }
