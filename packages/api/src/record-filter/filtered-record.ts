@@ -11,6 +11,8 @@ export interface FilterSource {
   key(): string | null;
   /** Null for a tombstone. */
   value(): string | null;
+  /** The stored part with one character per byte. Null if it is null or was decoded. */
+  binary?(part: "key" | "value"): string | null;
   headers(): readonly (readonly [name: string, value: string | null])[];
 }
 
@@ -20,6 +22,7 @@ export type FilterValue = unknown;
 export class FilteredRecord {
   readonly #source: FilterSource;
   #lower: string[] | null = null;
+  #asciiLower: string[] | null = null;
   #key: Members | null = null;
   #value: Members | null = null;
 
@@ -31,10 +34,9 @@ export class FilteredRecord {
     return this.#source.isDecoded === true;
   }
 
-  /** Case-insensitive search of the key, value and headers. `text` must be in lower case. */
-  contains(text: string): boolean {
-    this.#lower ??= this.#searchableParts();
-    for (const part of this.#lower) if (part.includes(text)) return true;
+  /** Case-insensitive search of the key, value and headers. `text` must be in lower case. `isAscii` speeds it up. */
+  contains(text: string, isAscii = false): boolean {
+    for (const part of isAscii ? this.#asciiParts() : this.#decodedParts()) if (part.includes(text)) return true;
     return text === "";
   }
 
@@ -61,14 +63,31 @@ export class FilteredRecord {
     }
   }
 
+  #decodedParts(): string[] {
+    return (this.#lower ??= this.#searchableParts(this.#source.key(), this.#source.value()));
+  }
+
+  #asciiParts(): string[] {
+    return (this.#asciiLower ??= this.#searchableParts(asciiOf(this.#source, "key"), asciiOf(this.#source, "value")));
+  }
+
   /** In lower case. A match cannot span two of them. */
-  #searchableParts(): string[] {
+  #searchableParts(key: string | null, value: string | null): string[] {
     const parts: string[] = [];
-    addSearchableForms(parts, this.#source.key());
-    addSearchableForms(parts, this.#source.value());
-    for (const [name, value] of this.#source.headers()) parts.push(name.toLowerCase(), value?.toLowerCase() ?? "");
+    addSearchableForms(parts, key);
+    addSearchableForms(parts, value);
+    for (const [name, text] of this.#source.headers()) parts.push(name.toLowerCase(), text?.toLowerCase() ?? "");
     return parts;
   }
+}
+
+/**
+ * A text that contains the same ASCII as the part, in lower case too. Decoding other scripts and converting their case
+ * takes most of a search's time, and their bytes are never ASCII. Only the Kelvin sign and İ become k and i.
+ */
+function asciiOf(source: FilterSource, part: "key" | "value"): string | null {
+  const bytes = source.binary?.(part) ?? null;
+  return bytes === null || bytes.includes("\xe2\x84\xaa") || bytes.includes("\xc4\xb0") ? source[part]() : bytes;
 }
 
 /** The text, and its unescaped form if it has JSON escapes, so that a search for Zoë also finds the escaped name. */

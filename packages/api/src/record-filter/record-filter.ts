@@ -102,7 +102,8 @@ class FilterParser {
     if (comparison === null) {
       if (!token.isQuoted) this.#checkText(token);
       const text = token.text.toLowerCase();
-      return (record) => record.contains(text);
+      const isAscii = /^\p{ASCII}*$/u.test(text);
+      return (record) => record.contains(text, isAscii);
     }
     return this.#comparison(token, comparison);
   }

@@ -55,6 +55,10 @@ class Probe extends RecordTexts {
     return this.value();
   }
 
+  override binary(): null {
+    return this.value();
+  }
+
   override value(): null {
     this.wasRead = true;
     return null;

@@ -1,6 +1,6 @@
 /** Converts a stored record to the strings that a filter matches against. */
 import type { FilterSource } from "@vitrine/api";
-import { type LogRecord, utf8Of } from "@vitrine/kafka-client";
+import { binaryStringOf, type LogRecord, utf8Of } from "@vitrine/kafka-client";
 
 /** The JSON of a record's key and value; null: that part was not decoded. */
 export interface DecodedTexts {
@@ -42,6 +42,11 @@ export class RecordTexts implements FilterSource {
 
   value(): string | null {
     return this.#decoded?.value ?? textOf(this.#record.value);
+  }
+
+  binary(part: "key" | "value"): string | null {
+    const bytes = part === "key" ? this.#record.key : this.#record.value;
+    return bytes === null || (this.#decoded?.[part] ?? null) !== null ? null : binaryStringOf(bytes);
   }
 
   headers(): readonly (readonly [string, string | null])[] {
