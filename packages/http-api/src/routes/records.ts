@@ -16,7 +16,7 @@ import { withStoredKey } from "../writing/keys/stored-key.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { cacheHeaders } from "../http/caching.ts";
 import { valueLines, valueText, valuesRaw } from "../reading/records/format.ts";
-import { readRecord, sharedLines, wireLines, withVersion } from "../reading/records/record-json.ts";
+import { readRecordItems, sharedLines, wireLines, withVersion } from "../reading/records/record-json.ts";
 import { valueNdjson } from "../reading/records/value-ndjson.ts";
 import { type DecodedRecord, inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../reading/records/position-headers.ts";
@@ -213,7 +213,9 @@ function sendRecords(reply: FastifyReply, type: string, topic: TopicInfo, result
     );
     return sendNdjson(reply, Buffer.concat(lines));
   }
-  const list = result.parts.flatMap((part) => part.records.map((record) => readRecord(record, part.partition, format)));
+  const list = result.parts
+    .filter(({ records }) => records.length > 0)
+    .map(({ records, partition }) => readRecordItems(records, partition, format));
   return reply.type(JSON_TYPE).send(`{"records":[${list.join(",")}],${trailingFields(topic, result)}}\n`);
 }
 

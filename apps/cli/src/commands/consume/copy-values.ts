@@ -12,7 +12,9 @@ import type { RecordPrinter } from "./record-printer.ts";
 
 /** A request reads one partition. With fewer records each, a page of envelopes from all partitions is faster. */
 export const BACKLOG_RECORDS_MIN = 100;
-const PAGE = { limit: 10_000, max_bytes: 4 * 1024 * 1024 };
+/** Several of the largest usual batches, because the batch at a page's edge is fetched for the next page too. */
+export const PAGE_BYTES = 4 * 1024 * 1024;
+const PAGE = { limit: 10_000, max_bytes: PAGE_BYTES };
 /** While the server formats one page, its storage thread reads another. */
 const PAGES_IN_FLIGHT = 3;
 

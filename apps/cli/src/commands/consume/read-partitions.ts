@@ -8,7 +8,7 @@ import { ApiError, type ClusterApi, RETRY_FOR_MS, retrying, topicPath } from "@v
 import { CommandError } from "@vitrine/app-server/command-error";
 import { warn } from "../run-command.ts";
 import { parseReply } from "./consumed-record.ts";
-import { BACKLOG_RECORDS_MIN, copyValues } from "./copy-values.ts";
+import { BACKLOG_RECORDS_MIN, copyValues, PAGE_BYTES } from "./copy-values.ts";
 import type { RecordPrinter } from "./record-printer.ts";
 
 export interface ReadPlan {
@@ -87,7 +87,7 @@ export async function readPartitions(
     if (printer.mayEndWith(wanted)) await printer.print(wanted.splice(0));
     if (printer.isDone) return;
     page = read("POST", "/read", {
-      query: { ...printer.query, ...scope, clamp: true },
+      query: { ...printer.query, ...scope, max_bytes: PAGE_BYTES, clamp: true },
       json: { cursor: formatCursor(cursor) },
     });
     // It is awaited in the next round, if that comes.

@@ -4,7 +4,7 @@
  */
 import { formatVersion } from "@vitrine/api";
 import type { DecodedRecord } from "../../schemas/decoded-records.ts";
-import { encodeOnce } from "../shared-tail/state/shared-record.ts";
+import { encodeOnce, isShared } from "../shared-tail/state/shared-record.ts";
 import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";
 
@@ -27,6 +27,7 @@ interface Names {
   readonly encodings: Readonly<Record<ValueEncoding, Piece>>;
 }
 
+const COMMA = pieceOf(",");
 const END = pieceOf("}");
 const TEXT = pieceOf(',"text":');
 const LF = pieceOf("\n");
@@ -113,6 +114,17 @@ export function readRecord(record: DecodedRecord, partition: number, format: Val
     putReadRecord(to, record, partition, format);
     return to.toString();
   });
+}
+
+/** The items of a JSON array, without its brackets. Only the records of a shared tail are formatted one by one. */
+export function readRecordItems(records: readonly DecodedRecord[], partition: number, format: ValueFormat): string {
+  if (isShared(records)) return records.map((record) => readRecord(record, partition, format)).join(",");
+  const to = outputFor(records);
+  for (const record of records) {
+    if (to.length > 0) to.raw(COMMA);
+    putReadRecord(to, record, partition, format);
+  }
+  return to.toString();
 }
 
 /** The text of `wireLines`, for records of a shared tail. */
