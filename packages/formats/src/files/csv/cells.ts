@@ -57,7 +57,8 @@ export const QUOTE_FIX = "close every quoted cell, and double the quotes inside 
 /** Throws if a quote is not closed. `quoted` receives the indexes of the cells that are in quotes. */
 export function cellsOf(row: string, dialect: CsvDialect, line: number | null, quoted?: Set<number>): string[] {
   const { separator, quote, isSpaced } = dialect;
-  const cells: string[] = [];
+  // Not a literal, for the reason given at `Row` in csv-reader.ts.
+  const cells = Array.of<string>();
   for (let from = 0; from <= row.length;) {
     if (isSpaced) while (row[from] === " ") from++;
     const closedAt = row[from] === quote ? closingQuote(row, quote, from) : from;

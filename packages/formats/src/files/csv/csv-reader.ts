@@ -27,7 +27,8 @@ export interface CsvOptions {
   readonly hasSchema: boolean;
 }
 
-export interface CsvRecord {
+/** A class for the same reason as `Row`. */
+class CsvRecord {
   /** Where the row starts and ends, from 1. A quoted cell may span lines. */
   readonly line: number;
   readonly lastLine: number;
@@ -35,13 +36,33 @@ export interface CsvRecord {
   readonly key: string | null;
   readonly json: string;
   readonly cells: readonly string[];
+
+  constructor({ line, lastLine }: Row, key: string | null, json: string, cells: readonly string[]) {
+    this.line = line;
+    this.lastLine = lastLine;
+    this.key = key;
+    this.json = json;
+    this.cells = cells;
+  }
 }
 
-interface Row {
+/**
+ * A class, because V8 learns the lifetime of each literal's objects. The sample's rows live long, so it would put all
+ * later rows into the old generation, where they would keep their strings alive until a full collection.
+ */
+class Row {
   readonly line: number;
   readonly lastLine: number;
   readonly text: string;
+
+  constructor(line: number, lastLine: number, text: string) {
+    this.line = line;
+    this.lastLine = lastLine;
+    this.text = text;
+  }
 }
+
+export type { CsvRecord };
 
 export class CsvReader implements FileReader<CsvRecord> {
   error: FileError | null = null;
@@ -121,7 +142,7 @@ export class CsvReader implements FileReader<CsvRecord> {
     const decoded = isSkipped ? orFileError(() => UTF8.decode(bytes, line)) : UTF8.decode(bytes, line);
     const text = typeof decoded === "string" ? withoutMark(decoded) : "";
     if (text.includes(QUOTE)) this.#line += text.match(/\r\n?|\n/g)?.length ?? 0;
-    const row = { line, lastLine: this.#line - 1, text };
+    const row = new Row(line, this.#line - 1, text);
     if (this.table !== null) return this.#add(this.table, row);
     const declared = line === 1 ? declaredSeparator(text) : undefined;
     if (declared !== undefined) this.#syntax = { separator: this.#options.separator ?? declared, quote: QUOTE };
@@ -154,10 +175,9 @@ export class CsvReader implements FileReader<CsvRecord> {
 
   /** Throws for an invalid row, because it may also have shifted or swallowed the cells of later ones. */
   #add(table: CsvTable, row: Row): void {
-    const { line, lastLine, text } = row;
-    const cells = text === "\x1a" ? null : table.cells(row);
+    const cells = row.text === "\x1a" ? null : table.cells(row);
     if (cells === null) return;
     const key = this.#keyAt === -1 ? null : cells[this.#keyAt] || null;
-    this.#items.push({ line, lastLine, key, json: table.json(cells, row), cells });
+    this.#items.push(new CsvRecord(row, key, table.json(cells, row), cells));
   }
 }
