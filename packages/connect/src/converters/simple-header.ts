@@ -23,6 +23,8 @@ export const simpleHeaderConverter: ConverterPlugin = {
 };
 
 function simpleHeaders(forms: ValueForms): Converter {
+  // Most headers have the same text in each record, such as the types of a table's columns.
+  let last: { readonly text: string; readonly bytes: Uint8Array } | null = null;
   return {
     toConnect(_topic, bytes) {
       if (bytes === null) return { schema: null, value: null };
@@ -34,7 +36,8 @@ function simpleHeaders(forms: ValueForms): Converter {
       // Kafka has its own text for these.
       const name = data.schema?.name;
       const text = name === DATE || name === TIME || name === TIMESTAMP ? valueText(data) : valueText(data, forms);
-      if (text.isWellFormed()) return Buffer.from(text);
+      if (text === last?.text) return last.bytes;
+      if (text.isWellFormed()) return (last = { text, bytes: Buffer.from(text) }).bytes;
       throw new Error(`a header for ${topic} has an unpaired surrogate, which UTF-8 cannot encode; use JsonConverter`);
     },
   };
