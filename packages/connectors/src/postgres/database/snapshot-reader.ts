@@ -44,22 +44,23 @@ export async function* readSnapshot(client: Client, plan: SnapshotPlan): AsyncGe
   const { position } = plan;
   const [running, complete] = [{ ...offsetOf(position), snapshot: true }, offsetOf(position)];
   const timeUs = Date.now() * 1000;
-  const batch = (previous: Piece | null, { records, rows }: Piece, next: Piece | null) =>
+  const batch = (previous: TableRecords | null, { records, rows }: Piece, next: Piece | null) =>
     rows.map((row, at) => {
       const [isFirst, isLast] = [at === 0, at === rows.length - 1];
       let snapshot: SnapshotMark = "true";
       if (isLast && next === null) snapshot = "last";
       else if (isFirst && previous === null) snapshot = "first";
       else if (isLast && next?.records !== records) snapshot = "last_in_data_collection";
-      else if (isFirst && previous?.records !== records) snapshot = "first_in_data_collection";
+      else if (isFirst && previous !== records) snapshot = "first_in_data_collection";
       const source = { lsn: position.lsn, timeUs, transaction: null, snapshot };
       return records.read(row, source, snapshot === "last" ? complete : running);
     });
-  let previous: Piece | null = null;
+  let previous: TableRecords | null = null;
   let held: Piece | null = null;
   for await (const piece of readPieces(client, plan)) {
     if (held !== null) yield batch(previous, held, piece);
-    [previous, held] = [held, piece];
+    previous = held?.records ?? null;
+    held = piece;
   }
   // Before the last batch, so that a paused task does not hold back vacuum.
   await client.query("COMMIT");
@@ -125,7 +126,8 @@ async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<P
         throw new Error(`the snapshot statement of ${qualifiedName(table)} must select the key ${missing.column}`);
       // PostgreSQL reads the next rows while these are converted. The task may stop before it asks for them.
       (fetching = fetchRows()).catch(() => undefined);
-      yield { records, rows: rows.map((row) => sources.map((source) => row[source] ?? null)) };
+      const isInOrder = fields.length === names.length && sources.every((source, at) => source === at);
+      yield { records, rows: isInOrder ? rows : rows.map((row) => sources.map((source) => row[source] ?? null)) };
     }
     await client.query("CLOSE vitrine_snapshot");
   }
