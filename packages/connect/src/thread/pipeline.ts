@@ -2,6 +2,7 @@
  * Passes records through converters and transforms, in either direction. `errors.tolerance` decides whether a failed
  * record is skipped or fails the task (CN33).
  */
+import { setImmediate } from "node:timers/promises";
 import type { SourceConnector } from "../plugin/connector.ts";
 import type { Converter } from "../plugin/converter.ts";
 import type { ConnectHeader, ConnectRecord, SinkRecord, SourceRecord } from "../plugin/record.ts";
@@ -10,7 +11,7 @@ import { type Transformation, openTransforms } from "../transforms/open-transfor
 import { serializeError, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import { EVERY_PARTITION, type RawHeader, type RawRecord } from "./record-transfer.ts";
+import { EVERY_PARTITION, type RawHeader, type RawRecord, type RecordEncoder } from "./record-transfer.ts";
 import { schemaHeaders } from "./schema-headers.ts";
 import type { TaskThread } from "./start-task.ts";
 import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, RecordFailure } from "./thread-calls.ts";
@@ -27,6 +28,8 @@ interface Named<Part> {
 }
 
 const NOTHING: SchemaAndValue = { schema: null, value: null };
+/** A `put` that is waiting for its target continues after at most so many records were converted ahead. */
+const AHEAD_STEP = 64;
 
 export async function openPipeline(
   config: PipelineConfig,
@@ -68,17 +71,48 @@ export class Pipeline {
     this.#thread = thread;
   }
 
-  /** Transforms and serializes source records. */
-  toLog(records: readonly SourceRecord[]): Promise<Results<SourceRecord, RawRecord>> {
-    return this.#each(records, (record) => this.#write(record), null);
+  /** Transforms and serializes source records into `encoder`. Returns those that were neither filtered nor skipped. */
+  toLog(records: readonly SourceRecord[], encoder: RecordEncoder): Promise<readonly SourceRecord[]> {
+    return this.#each(
+      records,
+      (record) => this.#write(record),
+      null,
+      (result) => encoder.add(result),
+    );
+  }
+
+  /**
+   * Converts the first records for a later `toSink`, for as long as the task only waits. They may never be delivered,
+   * so nothing is counted or reported here: the first record that fails is left to `toSink`, with all that follow it.
+   */
+  async convertAhead(records: readonly RawRecord[], topicIds: TopicIds, isWaiting: () => boolean): Promise<Converted> {
+    const converted: (SinkRecord | null)[] = [];
+    for (const record of records) {
+      if (converted.length % AHEAD_STEP === 0) await setImmediate();
+      if (!isWaiting()) break;
+      try {
+        const given = this.#read(record, topicIds.get(record.topic));
+        converted.push(given instanceof Promise ? await given : given);
+      } catch {
+        break;
+      }
+    }
+    return converted;
   }
 
   /** Deserializes and transforms consumed records. */
-  async toSink(records: readonly RawRecord[], topicIds: TopicIds): Promise<readonly SinkRecord[]> {
-    const { results } = await this.#each(
-      records,
+  async toSink(
+    records: readonly RawRecord[],
+    topicIds: TopicIds,
+    ahead: Converted = [],
+  ): Promise<readonly SinkRecord[]> {
+    const results = ahead.filter((record) => record !== null);
+    this.#filtered = ahead.length - results.length;
+    await this.#each(
+      records.slice(ahead.length),
       (record) => this.#read(record, topicIds.get(record.topic)),
       (record) => record,
+      (result) => results.push(result),
     );
     return results;
   }
@@ -109,8 +143,8 @@ export class Pipeline {
     items: readonly In[],
     step: (item: In) => Out | null | Promise<Out | null>,
     rawOf: ((item: In) => RawRecord) | null,
-  ): Promise<Results<In, Out>> {
-    const results: Out[] = [];
+    take: (result: Out) => void,
+  ): Promise<readonly In[]> {
     /** Allocated when the first record is dropped. */
     let kept: In[] | null = null;
     for (const [at, item] of items.entries()) {
@@ -126,12 +160,12 @@ export class Pipeline {
         kept ??= items.slice(0, at);
         continue;
       }
-      results.push(result);
+      take(result);
       kept?.push(item);
     }
     if (this.#filtered > 0) void this.#thread.worker.call("count", [{ filtered: this.#filtered }]);
     this.#filtered = 0;
-    return { results, kept: kept ?? items };
+    return kept ?? items;
   }
 
   async #again<In, Out>(
@@ -262,11 +296,8 @@ export class Pipeline {
   }
 }
 
-/** The outputs and their inputs, without filtered or skipped records. */
-export interface Results<In, Out> {
-  readonly results: readonly Out[];
-  readonly kept: readonly In[];
-}
+/** One entry for each record; null if a transform has filtered it. */
+export type Converted = readonly (SinkRecord | null)[];
 
 const NONE: readonly never[] = [];
 

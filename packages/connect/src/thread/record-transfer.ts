@@ -39,52 +39,63 @@ export interface EncodedRecords {
   readonly headerKeys: readonly string[];
 }
 
-const RECORD_NUMBERS = 7;
-const HEADER_NUMBERS = 2;
+/** Room for a batch that is a little larger than expected. */
+const SPARE_FACTOR = 1.25;
 const NONE: readonly RawHeader[] = [];
 
-export function encodeForTransfer(records: readonly RawRecord[]): EncodedRecords {
-  const { sizeBytes, headerCount } = sizeOf(records);
-  const bytes = new Uint8Array(sizeBytes);
-  const numbers = new Float64Array(records.length * RECORD_NUMBERS + headerCount * HEADER_NUMBERS);
-  const topics = new Map<string, number>();
-  const headerKeys = new Map<string, number>();
-  let at = 0;
-  let next = 0;
-  const put = (part: Uint8Array | null): number => {
-    if (part === null) return -1;
-    bytes.set(part, at);
-    at += part.length;
-    return part.length;
-  };
-  for (const record of records) {
-    numbers[next++] = indexIn(topics, record.topic);
-    numbers[next++] = record.partition ?? -1;
-    numbers[next++] = record.offset;
-    numbers[next++] = record.timestampMs;
-    numbers[next++] = put(record.key);
-    numbers[next++] = put(record.value);
-    numbers[next++] = record.headers.length;
-    for (const { key, value } of record.headers) {
-      numbers[next++] = indexIn(headerKeys, key);
-      numbers[next++] = put(value);
-    }
+/** Copies each record as it is added, while it is still in the processor's cache, so nothing of it has to be kept. */
+export class RecordEncoder {
+  readonly #topics = new Map<string, number>();
+  readonly #headerKeys = new Map<string, number>();
+  readonly #numbers: number[] = [];
+  #bytes: Uint8Array;
+  #sizeBytes = 0;
+  #count = 0;
+
+  constructor(expectedBytes = 0) {
+    this.#bytes = new Uint8Array(Math.ceil(expectedBytes * SPARE_FACTOR));
   }
-  return { count: records.length, topics: [...topics.keys()], bytes, numbers, headerKeys: [...headerKeys.keys()] };
+
+  add({ topic, partition, offset, timestampMs, key, value, headers }: RawRecord): void {
+    const numbers = this.#numbers;
+    numbers.push(indexIn(this.#topics, topic), partition ?? -1, offset, timestampMs);
+    numbers.push(this.#put(key), this.#put(value), headers.length);
+    for (const header of headers) numbers.push(indexIn(this.#headerKeys, header.key), this.#put(header.value));
+    this.#count++;
+  }
+
+  finish(): EncodedRecords {
+    return {
+      count: this.#count,
+      topics: [...this.#topics.keys()],
+      bytes: this.#bytes.subarray(0, this.#sizeBytes),
+      numbers: new Float64Array(this.#numbers),
+      headerKeys: [...this.#headerKeys.keys()],
+    };
+  }
+
+  #put(part: Uint8Array | null): number {
+    if (part === null) return -1;
+    const { length } = part;
+    const at = this.#sizeBytes;
+    this.#sizeBytes += length;
+    if (this.#sizeBytes > this.#bytes.length) {
+      const larger = new Uint8Array(2 * at + length);
+      larger.set(this.#bytes);
+      this.#bytes = larger;
+    }
+    this.#bytes.set(part, at);
+    return length;
+  }
+}
+
+export function encodeForTransfer(records: readonly RawRecord[], expectedBytes = 0): EncodedRecords {
+  const encoder = new RecordEncoder(expectedBytes);
+  for (const record of records) encoder.add(record);
+  return encoder.finish();
 }
 
 const indexIn = (names: Map<string, number>, name: string) => names.get(name) ?? names.getOrInsert(name, names.size);
-
-function sizeOf(records: readonly RawRecord[]): { readonly sizeBytes: number; readonly headerCount: number } {
-  let sizeBytes = 0;
-  let headerCount = 0;
-  for (const { key, value, headers } of records) {
-    sizeBytes += (key?.length ?? 0) + (value?.length ?? 0);
-    headerCount += headers.length;
-    for (const header of headers) sizeBytes += header.value?.length ?? 0;
-  }
-  return { sizeBytes, headerCount };
-}
 
 export function transferOf({ bytes, numbers }: EncodedRecords): readonly Transferable[] {
   return [bytes.buffer as ArrayBuffer, numbers.buffer as ArrayBuffer];

@@ -5,15 +5,29 @@ import type { ClosedPartition, SinkRecord, TopicOffset, TopicPartition } from ".
 import { isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import { openPipeline, type Pipeline, recordFailure } from "./pipeline.ts";
-import { type EncodedRecords, decodeTransferred } from "./record-transfer.ts";
+import { type Converted, openPipeline, type Pipeline, recordFailure } from "./pipeline.ts";
+import { type EncodedRecords, decodeTransferred, type RawRecord } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
 import type { TaskStart, TopicIds } from "./thread-calls.ts";
+
+const ignore = () => undefined;
+
+interface Staged {
+  readonly records: readonly RawRecord[];
+  readonly topicIds: TopicIds;
+  readonly ahead: Promise<Converted>;
+}
 
 export class SinkSide {
   readonly #thread: TaskThread;
   readonly #task: SinkTask;
   readonly #pipeline: Pipeline;
+  /** The records of the next `put`. */
+  #staged: Staged | null = null;
+  /** The latest conversion. The pipeline converts one record at a time, so the next conversion waits for it. */
+  #converting: Promise<unknown> = Promise.resolve();
+  /** Whether the task's `put` is running. */
+  #isPutting = false;
 
   private constructor(thread: TaskThread, task: SinkTask, pipeline: Pipeline) {
     this.#thread = thread;
@@ -47,9 +61,19 @@ export class SinkSide {
     await this.#retrying(() => this.#task.open?.(partitions));
   }
 
-  async put(encoded: EncodedRecords, topicIds: TopicIds): Promise<void> {
-    const records = await this.#pipeline.toSink(decodeTransferred(encoded), topicIds);
-    if (records.length > 0) await this.#retrying(() => this.#task.put(records));
+  stage(encoded: EncodedRecords, topicIds: TopicIds): void {
+    const records = decodeTransferred(encoded);
+    const ahead = this.#inTurn(() => this.#pipeline.convertAhead(records, topicIds, () => this.#isPutting));
+    this.#staged = { records, topicIds, ahead };
+  }
+
+  async put(): Promise<void> {
+    const { records: raw, topicIds, ahead } = this.#staged!;
+    this.#staged = null;
+    const records = await this.#inTurn(async () => this.#pipeline.toSink(raw, topicIds, await ahead));
+    if (records.length === 0) return;
+    this.#isPutting = true;
+    await this.#retrying(() => this.#task.put(records)).finally(() => (this.#isPutting = false));
   }
 
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
@@ -66,6 +90,12 @@ export class SinkSide {
 
   async stop(): Promise<void> {
     await this.#task.stop?.();
+  }
+
+  #inTurn<Result>(convert: () => Promise<Result>): Promise<Result> {
+    const result = this.#converting.then(convert);
+    this.#converting = result.then(ignore, ignore);
+    return result;
   }
 
   #retrying<Result>(operation: () => Promise<Result> | Result): Promise<Result> {

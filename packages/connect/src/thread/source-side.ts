@@ -7,7 +7,7 @@ import { isRetriable, Moved } from "./call-port.ts";
 import { withConverterDefaults } from "./converter-defaults.ts";
 import { findPlugin } from "./load-plugins.ts";
 import { openPipeline, type Pipeline } from "./pipeline.ts";
-import { encodeForTransfer, transferOf } from "./record-transfer.ts";
+import { encodeForTransfer, RecordEncoder, transferOf } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
 import type { RecordLocations, SourceBatch, TaskStart } from "./thread-calls.ts";
 
@@ -18,6 +18,8 @@ export class SourceSide {
   /** Batches that await `written`, oldest first, without their skipped records; null for a checkpoint. */
   readonly #unacknowledged: (readonly SourceRecord[] | null)[] = [];
   #waiting = new AbortController();
+  /** The size of the last batch. */
+  #lastBytes = 0;
 
   private constructor(thread: TaskThread, task: SourceTask, pipeline: Pipeline) {
     this.#thread = thread;
@@ -60,10 +62,12 @@ export class SourceSide {
         throw error;
       });
     if (records === undefined || records.length === 0) return this.#checkpoint();
-    const { results, kept } = await this.#pipeline.toLog(records);
+    const encoder = new RecordEncoder(this.#lastBytes);
+    const kept = await this.#pipeline.toLog(records, encoder);
     // The task may reuse its array in the next poll.
     if (this.needsLocations) this.#unacknowledged.push([...kept]);
-    const encoded = encodeForTransfer(results);
+    const encoded = encoder.finish();
+    this.#lastBytes = encoded.bytes.length;
     return new Moved({ encoded, offsets: offsetsAfter(records), read: records.length }, transferOf(encoded));
   }
 

@@ -108,7 +108,9 @@ export type ThreadCalls = {
   committed(offsets: SourceBatch["offsets"]): Promise<void>;
   startSink(start: TaskStart): Promise<void>;
   open(partitions: readonly TopicPartition[]): Promise<void>;
-  put(encoded: EncodedRecords, topicIds: TopicIds): Promise<void>;
+  /** Sets or replaces the records of the next `put`. They are converted while the running one waits (CN32a). */
+  stage(encoded: EncodedRecords, topicIds: TopicIds): void;
+  put(): Promise<void>;
   /** Offsets that may be committed. */
   commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]>;
   sinkCommitted(offsets: readonly TopicOffset[]): Promise<void>;

@@ -9,7 +9,7 @@ import type { TopicPartition } from "../plugin/record.ts";
 import { encodeForTransfer, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
-import { type ReadRecord, type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
+import { type ReadRecord, type ReadRecords, SinkConsumer, type SinkConsumerOptions } from "./sink-consumer.ts";
 import { TaskRestart } from "./task-restart.ts";
 import type { TaskRuntime } from "./task-host.ts";
 
@@ -32,7 +32,7 @@ export async function runSink(runtime: TaskRuntime): Promise<void> {
   }
 }
 
-class SinkLoop {
+export class SinkLoop {
   readonly #runtime: TaskRuntime;
   readonly #pattern: JavaPattern | null;
   readonly #consumer: SinkConsumer;
@@ -48,19 +48,23 @@ class SinkLoop {
   #unread = 0;
   /** When a fetch last returned records. */
   #readMs = Number.NEGATIVE_INFINITY;
-  /** A prefetch that runs while the task processes the last waiting records. */
+  /** The records that the thread has for its next `put`. They count as read only when that begins. */
+  #staged: readonly ReadRecord[] = [];
+  /** The size of the records that were staged last. */
+  #stagedBytes = 0;
+  /** A prefetch that runs while the task processes the waiting records. */
   #ahead: Promise<ReadRecords | null> | null = null;
   /** Why a partition could not be read, as the status shows it. */
   #consumerError: string | null = null;
   #woken = Promise.withResolvers<void>();
 
-  constructor(runtime: TaskRuntime) {
+  constructor(runtime: TaskRuntime, openConsumer = (options: SinkConsumerOptions) => new SinkConsumer(options)) {
     this.#runtime = runtime;
     const { host, spec } = runtime;
     const { topics, "topics.regex": regex, "consumer.override.auto.offset.reset": from } = spec.framework.sink;
     this.#pattern = regex === "" ? null : javaPattern(regex);
     this.#topics = this.#pattern === null ? topics : this.#matching();
-    this.#consumer = new SinkConsumer({
+    this.#consumer = openConsumer({
       engine: host.engine,
       connector: spec.connector,
       task: spec.task,
@@ -120,12 +124,8 @@ class SinkLoop {
   async #put(): Promise<void> {
     const { thread, host, spec, counters } = this.#runtime;
     const waiting = this.#consumer.withoutGone(this.#waiting);
-    // Between two calls the task may be paused, or lose a partition.
-    const recordsMax = spec.framework.sink["consumer.override.max.poll.records"];
-    // Equal parts, because the next fetch runs during the last one: 6,000 records are not split into 5,000 and 1,000.
-    const count = Math.ceil(waiting.length / Math.ceil(waiting.length / recordsMax));
-    const given = waiting.slice(0, count);
-    this.#waiting = waiting.slice(count);
+    const given = this.#firstPart(waiting);
+    this.#waiting = waiting.slice(given.length);
     counters.lag = this.#unread + this.#waiting.length;
     if (given.length === 0) return;
     const topicIds = this.#topicIds;
@@ -134,18 +134,49 @@ class SinkLoop {
     );
     await this.#closeDeleted((topic, topicId) => (topicIds.get(topic) ?? topicId) !== topicId);
     await this.#openInTask(lasts, topicIds);
-    if (this.#waiting.length === 0 && this.#unread > 0) {
+    if (this.#ahead === null && this.#unread > 0) {
+      // A read forgets which partitions are gone.
+      this.#waiting = this.#consumer.withoutGone(this.#waiting);
       this.#ahead = this.#read(0);
       this.#ahead.catch(() => undefined);
     }
-    const encoded = encodeForTransfer(given);
-    for (const topic of encoded.topics) host.sawTopic(spec.connector, topic, spec.task);
+    for (const { topic } of lasts) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
-    const realIds = new Map([...topicIds].filter(([topic]) => host.engine.topic(topic)?.hasSubstituteId !== true));
-    await thread.calls.call("put", [encoded, realIds], transferOf(encoded));
+    this.#stage(given, topicIds);
+    const putting = thread.calls.call("put", []);
+    this.#staged = [];
+    await Promise.all([putting, this.#stageNext(putting)]);
     counters.written += given.length - (counters.skipped + counters.filtered - skipped);
     this.#consumer.put(lasts, topicIds);
+  }
+
+  /** Between two parts, the task may be paused or lose a partition. */
+  #firstPart(records: readonly ReadRecord[]): readonly ReadRecord[] {
+    const recordsMax = this.#runtime.spec.framework.sink["consumer.override.max.poll.records"];
+    // Equal parts, so that each is converted during a put of its own size: 6,000 are not split into 5,000 and 1,000.
+    return records.slice(0, Math.ceil(records.length / Math.ceil(records.length / recordsMax)));
+  }
+
+  /** Sends the thread the records that will probably follow this put, if they arrive before it ends. */
+  async #stageNext(putting: Promise<void>): Promise<void> {
+    if (this.#waiting.length > 0) return this.#stage(this.#firstPart(this.#waiting), this.#topicIds);
+    // `#fill` throws the error of a failed read, after this put has ended.
+    const read = await Promise.race([putting, this.#ahead?.catch(() => null)]);
+    if (read) this.#stage(this.#firstPart(read.records), read.topicIds);
+  }
+
+  /** The staged records are replaced if they differ, as they do when one of their partitions has moved. */
+  #stage(records: readonly ReadRecord[], topicIds: TopicIds): void {
+    const { thread, host } = this.#runtime;
+    const staged = this.#staged;
+    if (records.length === staged.length && records.every((record, at) => record === staged[at])) return;
+    this.#staged = records;
+    const encoded = encodeForTransfer(records, this.#stagedBytes);
+    this.#stagedBytes = encoded.bytes.length;
+    const realIds = new Map([...topicIds].filter(([topic]) => host.engine.topic(topic)?.hasSubstituteId !== true));
+    // It fails only if the thread has ended, which fails the put too.
+    thread.calls.call("stage", [encoded, realIds], transferOf(encoded)).catch(() => undefined);
   }
 
   async close(): Promise<void> {
