@@ -5,7 +5,7 @@ import { readWorkerProperties } from "../properties-file.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
-runService(async (start, onWork, setReporter, deferWork) => {
+const open: Parameters<typeof runService>[0] = async (start, onWork, setReporter, deferWork) => {
   const { bootstrap, options, port, access } = start;
   const schemaRegistry = start.services.schema_registry ?? null;
   const { client, security, node } = await openServiceAccess("Kafka Connect", start);
@@ -25,4 +25,8 @@ runService(async (start, onWork, setReporter, deferWork) => {
     setReporter,
     deferWork,
   });
-});
+};
+
+// A worker keeps little besides the records in flight, so each few batches would exceed the limit and cause a full
+// collection. The limit would also make each task's new thread compile its code again.
+runService(open, { limitsHeapGrowth: false });

@@ -30,6 +30,7 @@ export function runService(
     setReporter: (report: () => ServiceWork) => void,
     deferWork: (begin: () => Promise<void>) => void,
   ) => Promise<HttpInstance>,
+  { limitsHeapGrowth = true } = {},
 ): void {
   const connections = new Set<Socket>();
   let app: HttpInstance | null = null;
@@ -113,7 +114,7 @@ export function runService(
         await deferred?.();
         deferred = null;
       }
-      limitHeapGrowth();
+      if (limitsHeapGrowth) limitHeapGrowth();
       isStarting = false;
       send({ type: "ready", isDormant: deferred !== null });
     } catch (error) {
