@@ -11,6 +11,7 @@ import { bullJobs, type JobSystem, vitrineJobs } from "./job-systems.ts";
 import { CPU_IN_ROWS, progressLine, versionOf } from "./measure-feed.ts";
 
 const WORKLOADS = [
+  { name: "jobs-1", concurrency: 1, count: 2_000 },
   { name: "jobs-10", concurrency: 10, count: 10_000 },
   { name: "jobs-100", concurrency: 100, count: 20_000 },
 ];
