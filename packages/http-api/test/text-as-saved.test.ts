@@ -270,3 +270,13 @@ test.each([
   expect(lines(sent.text).at(-1)).toMatchObject({ taken: values.length, error: { side_effects: "applied" } });
   expect(await valuesOf(h, "t")).toEqual(values);
 });
+
+test("a single text value is converted from the charset that it names", async () => {
+  const h = await serve();
+  const post = (body: Buffer, type: string) => h.send("POST", "/topics/t/values", body, { "content-type": type });
+  await post(Buffer.from("café", "latin1"), "text/plain; charset=windows-1252");
+  await post(Buffer.from("\uFEFFgrüß", "utf16le"), "text/plain; charset=utf-16");
+  expect(await valuesOf(h, "t")).toEqual(["café", "grüß"]);
+  expect((await h.send("GET", "/topics/t/records?offset=0")).text).not.toContain("windows-1252");
+  expect((await post(Buffer.from("a"), "text/plain; charset=usacii")).status).toBe(415);
+});

@@ -204,7 +204,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   const given = await readWholeBody(request, limits);
-  const body = isJsonType(type) ? toUtf8(given, type.charset) : given;
+  const body = isTextType(type) ? toUtf8(given, type.charset) : given;
   const waiting =
     type.name === EVENT_BATCH
       ? chargeList(request, eventsExpansion(body, listOptions(request, options, own)))
@@ -317,7 +317,7 @@ type Value = Pick<NewRecord, "value" | "headers">;
 /** Reads a body that is one value, whatever its type. */
 export async function readOneValue(request: FastifyRequest, type: MediaType, limits: HttpLimits): Promise<Value> {
   const given = await readWholeBody(request, limits);
-  const body = isJsonType(type) ? toUtf8(given, type.charset) : given;
+  const body = isTextType(type) ? toUtf8(given, type.charset) : given;
   await chargeRequest(request.raw, valueExpansion(body));
   return valueOf(request, type, body);
 }
@@ -335,6 +335,9 @@ function chargeList({ identity, raw }: WriteRequest, list: Expansion): Promise<v
 }
 
 const isJsonType = ({ name }: MediaType) => name === "application/json" || name.endsWith("+json");
+const hasOtherCharset = ({ charset }: MediaType) => charset !== null && charset !== "utf-8";
+/** Many clients send any bytes as `text/plain` by default, so only a charset shows that they need converting. */
+const isTextType = (type: MediaType) => isJsonType(type) || (type.name === "text/plain" && hasOtherCharset(type));
 
 /** One value, or the events of a batch. A JSON body must be UTF-8. */
 function valuesOf(request: FastifyRequest, type: MediaType, body: Uint8Array): Value[] {
@@ -351,7 +354,7 @@ function valueOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array)
   // header.
   const storesType = !isPlain && (isEvent(headers) || !IMPLICIT_TYPES.has(type.name));
   const contentType = headers["content-type"] ?? "";
-  const isConverted = isJson && type.charset !== null && type.charset !== "utf-8";
+  const isConverted = isTextType(type) && hasOtherCharset(type);
   const storedType = isConverted ? contentType.replace(/charset="?[^";]*"?/i, "charset=utf-8") : contentType;
   const isWithoutData = isPlain && isEvent(headers) && body.length === 0;
   return {
