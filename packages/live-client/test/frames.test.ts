@@ -28,10 +28,10 @@ test("properties and items are sliced correctly, whatever their strings contain"
   );
 });
 
-test("an object's list of objects is sliced as it is level by level", () => {
+test("an object's list of objects is sliced as it is level by level", async () => {
   const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 2 }));
   const frame = fc.record({ before: object, r: fc.array(object), after: fc.jsonValue({ maxDepth: 2 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(frame.chain(spaced), (text) => {
       const members = memberSlices(text, 0);
       const items = itemSlices(members.get("r")!, 0).map((item) => memberSlices(item, 0));

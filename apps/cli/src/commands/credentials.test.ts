@@ -16,7 +16,7 @@ const server = createServer((request, response) => {
   void request.toArray().then((body) => response.end(gzipSync(`${method} ${headers.authorization} ${body.join("")}`)));
 });
 await once(server.listen(0, "127.0.0.1"), "listening");
-afterAll(() => void server.close().closeAllConnections());
+afterAll(() => server.close().closeAllConnections());
 const location = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, token: "t" };
 const api = new ClusterApi(location, await fetchFor(location));
 

@@ -40,7 +40,9 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
   await api.json("GET", "/session");
   const isTyped = !isFile(options.file) && process.stdin.isTTY;
   if (isTyped) warn("Reading records from the terminal. Press Ctrl-D to finish.");
-  const showProgress = (text: string) => void (process.stderr.isTTY && !options.json && process.stderr.write(text));
+  const showProgress = (text: string) => {
+    if (process.stderr.isTTY && !options.json) process.stderr.write(text);
+  };
   const onWritten = () => showProgress(`${counted(sender.totals.written, "record")} written${isTyped ? "\n" : "\r"}`);
   const sender: BatchSender = new BatchSender(api, topic, { query, signal: interruption(), onWritten });
   let isComplete = false;

@@ -55,7 +55,7 @@ test("a decoded key replaces the stored one, on the same line", () => {
   expect(envelopeLine(record, null)).toBe('{"timestamp":9,"key":[  1],"value":1}\n');
 });
 
-test("any key and value are written as JSON.stringify writes them, or as the value's own JSON", () => {
+test("any key and value are written as JSON.stringify writes them, or as the value's own JSON", async () => {
   const anyText = fc.oneof(fc.json(), fc.string({ unit: "binary" }), fc.stringMatching(/^[ \n\r"\\a1]{0,70}$/));
   const anyBytes = fc.oneof(
     anyText.map((text) => Buffer.from(`###${text}`).subarray(3)),
@@ -76,5 +76,5 @@ test("any key and value are written as JSON.stringify writes them, or as the val
     const expected = `{"timestamp":${timestampMs},${member("key", key, "key")},${last}}\n`;
     expect(envelopeLine(logRecord({ key, value, timestampMs }), null)).toBe(expected);
   });
-  fc.assert(property, { numRuns: 1_000, seed: 1 });
+  await fc.assert(property, { numRuns: 1_000, seed: 1 });
 });
