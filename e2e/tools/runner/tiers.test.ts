@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
 import {
   findTestFiles,
+  isInSlowFolder,
   MAIN_JOB_FILES,
   SLOW_UNIT_FILES,
+  SLOW_UNIT_FOLDERS,
   STATIC_CHECK_FILES,
   subjectsOf,
   suiteOf,
@@ -14,7 +16,8 @@ test("every test file is in exactly one tier, and the lists name only files that
   const long = files.filter((path) => path.includes(".long."));
   const assigned = [...long, ...MAIN_JOB_FILES, ...STATIC_CHECK_FILES, ...SLOW_UNIT_FILES];
   expect(assigned.filter((path, at) => !files.includes(path) || assigned.indexOf(path) !== at)).toEqual([]);
-  expect(SLOW_UNIT_FILES.filter((path) => suiteOf(path) !== "unit")).toEqual([]);
+  expect(SLOW_UNIT_FILES.filter((path) => suiteOf(path) !== "unit" || isInSlowFolder(path))).toEqual([]);
+  expect(SLOW_UNIT_FOLDERS.filter((folder) => !files.some((path) => path.startsWith(folder)))).toEqual([]);
   expect(MAIN_JOB_FILES.filter((path) => suiteOf(path) === "unit")).toEqual([]);
 });
 
