@@ -1,18 +1,15 @@
 /** Starts the SELECT or PRINT statement of a request. */
-import { waitAtMost } from "@vitrine/kafka-client";
 import { SqlError } from "../language/errors.ts";
 import { splitScript } from "../language/parse.ts";
 import type { StatementText } from "../language/statement.ts";
-import type { QueryEvent, QueryResult } from "../queries/query-result.ts";
+import type { QueryResult } from "../queries/query-result.ts";
 import type { Session } from "../server/caller.ts";
 import type { RestContext } from "./context.ts";
 import { withDuckDbCommand } from "./duckdb-command.ts";
 import { badRequest, StatementError, toSqlError } from "./errors.ts";
 import { startPrint } from "./print.ts";
+import { readAhead } from "./read-ahead.ts";
 import { awaitSequenceNumber, configureSession, type Fields, requiredText } from "./request-body.ts";
-
-/** A longer scan starts its response without a row, so that proxies do not give up. */
-const FIRST_EVENT_WAIT_MS = 45_000;
 
 export interface StartedQuery {
   readonly result: QueryResult;
@@ -38,7 +35,7 @@ export async function startQuery(
   if (statement.kind !== "select")
     throw new SqlError("this endpoint runs only SELECT and PRINT; send other statements to /ksql", statement.at);
   const started = await context.service.query({ statement, text: sql }, session).catch(reject);
-  const result = started.kind === "pull" ? await afterFirstEvent(started) : started;
+  const result = started.kind === "pull" ? await readAhead(started) : started;
   return { result, isPrint: false, limit: statement.query.limit?.count ?? null };
 }
 
@@ -56,27 +53,4 @@ export async function startKsqlQuery(context: RestContext, fields: Fields, sessi
   } catch (error) {
     throw new StatementError(toSqlError(error, context.onError), script, []);
   }
-}
-
-/** A pull query that fails before its first row must get an error status, so its response waits for that row. */
-async function afterFirstEvent(result: QueryResult): Promise<QueryResult> {
-  const events = result.events[Symbol.asyncIterator]();
-  let first: Promise<IteratorResult<QueryEvent>> | null = events.next();
-  try {
-    await waitAtMost(FIRST_EVENT_WAIT_MS, first);
-  } catch (error) {
-    result.close();
-    throw error;
-  }
-  const next = async () => {
-    const held = first;
-    first = null;
-    return held ?? events.next();
-  };
-  const close = () => {
-    result.close();
-    void events.return?.().catch(() => {});
-  };
-  const { id, kind, columns, skipped, upstream, stale } = result;
-  return { id, kind, columns, skipped, upstream, stale, close, events: { [Symbol.asyncIterator]: () => ({ next }) } };
 }
