@@ -50,7 +50,7 @@ export interface At {
    * broker that registers.
    */
   readonly nextOffset: Offset;
-  /** Only dates the losses and discards that the decision records. */
+  /** Only dates the losses, discards and added partitions that the decision records. */
   readonly wallMs?: number;
 }
 

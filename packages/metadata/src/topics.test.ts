@@ -233,6 +233,9 @@ test("M44 partitions can only be added, with the topic's own replication factor"
   expect([...partitions.keys()]).toEqual([0, 1, 2, 3, 4, 5, 6]);
   for (const partition of partitions.values()) expect(partition.replicas).toHaveLength(2);
   expect(cluster.partition(T, 6).replicas).toEqual([3, 1]);
+  cluster.kill(3);
+  const dated = [...cluster.image.topicsByName.get(T)!.partitions].filter(([, { addedMs }]) => addedMs !== undefined);
+  expect(dated).toMatchObject([3, 6].map((partition) => [partition, { addedMs: cluster.wallMs }]));
 });
 
 test("M60 producer id blocks never overlap, even across a controller failover", () => {

@@ -3,6 +3,7 @@ import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
 import {
   awaitsSecondReplica,
   clientEndpointOf,
+  effectiveBrokerValue,
   effectiveTopicValue,
   endpointOf,
   peerAddressOf,
@@ -30,7 +31,7 @@ export class ImageReader {
    * An entry has the generation of the image with which it was checked. The image itself would retain its other topics,
    * and their entries later images, so one old topic in the cluster's history would retain every image since.
    */
-  readonly #topics = new WeakMap<TopicImage, { generation: number; info: TopicInfo }>();
+  readonly #topics = new WeakMap<TopicImage, { generation: number; expirationMs: number; info: TopicInfo }>();
   readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
   readonly #losses = new WeakMap<MetadataImage, readonly TopicLosses[]>();
   readonly #discards = new WeakMap<MetadataImage["discards"], readonly TopicDiscards[]>();
@@ -95,13 +96,15 @@ export class ImageReader {
     const minInsyncReplicas = minIsrOf(image, topic.name, node);
     const maxMessageBytes = Number(effectiveTopicValue(image, topic.name, "max.message.bytes", node));
     const timestampAfterMaxMs = Number(effectiveTopicValue(image, topic.name, "message.timestamp.after.max.ms", node));
+    const expirationMs = Number(effectiveBrokerValue(image, "producer.id.expiration.ms", node));
     if (
-      known?.info.timestampAfterMaxMs === timestampAfterMaxMs &&
+      known?.expirationMs === expirationMs &&
+      known.info.timestampAfterMaxMs === timestampAfterMaxMs &&
       known.info.config === config &&
       known.info.minInsyncReplicas === minInsyncReplicas &&
       known.info.maxMessageBytes === maxMessageBytes
     ) {
-      this.#topics.set(topic, { generation, info: known.info });
+      this.#topics.set(topic, { ...known, generation });
       return known.info;
     }
     const partitions = [...topic.partitions].map(([partition, state]): PartitionInfo => ({
@@ -117,6 +120,9 @@ export class ImageReader {
       ...(state.intendedReplication !== undefined && { intendedReplication: state.intendedReplication }),
       ...(awaitsSecondReplica(state) && { awaitsSecondReplica: true }),
     }));
+    const growths = [...topic.partitions].flatMap(([fromCount, { addedMs }]) =>
+      addedMs === undefined ? [] : { fromCount, producersExpireMs: addedMs + expirationMs },
+    );
     const internal = isInternalTopic(topic.name);
     const info = {
       topicId: topic.id,
@@ -127,8 +133,9 @@ export class ImageReader {
       minInsyncReplicas,
       maxMessageBytes,
       timestampAfterMaxMs,
+      ...(growths.length > 0 && { growths: growths.toReversed() }),
     };
-    this.#topics.set(topic, { generation, info });
+    this.#topics.set(topic, { generation, expirationMs, info });
     return info;
   }
 

@@ -15,6 +15,8 @@ import { ProducerPool } from "../writing/transactions/producer-pool.ts";
 export interface Services {
   /** Has no actor, because the services outlive the request that first needs them. */
   readonly engine: Engine;
+  /** Reads what applies to a write, but the caller may lack the permission to read. */
+  readonly settingsEngine: Engine;
   readonly producer: Producer;
   readonly conditionalWriter: ConditionalWriter;
   readonly transactionalProducers: ProducerPool;
@@ -93,6 +95,7 @@ export class PrincipalServices {
     const producer = new Producer(engine, producerOptions);
     return {
       engine,
+      settingsEngine: settings,
       producer,
       conditionalWriter: new ConditionalWriter(engine, cleanupPolicy, producer),
       transactionalProducers: new ProducerPool(

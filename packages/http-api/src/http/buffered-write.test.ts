@@ -70,7 +70,7 @@ test("a request is a replay only if all its batches are duplicates", async () =>
 
 test.each([
   [to(null), partitionOfKey(Buffer.from("a"), 50)],
-  [to(null, { key: "k" }), PRODUCERS_CHOICE],
+  [to(null, { key: "k" }), partitionOfKey(Buffer.from("k"), 50)],
   [to(3), 3],
 ])("an idempotent write of %j has a partition that a retry finds", async (record, partition) => {
   const location = `/v1/topics/t/partitions/${partition}/records/5`;

@@ -23,6 +23,8 @@ export interface BufferedWrite {
   readonly records: readonly Envelope[];
   /** If set, a repeated request writes nothing. */
   readonly identity: CallerIdentity | null;
+  /** The partition count with which an earlier attempt has hashed the records (IK1). */
+  readonly partitionCount?: number;
   /** Replaces the producer's method, for a conditional write. */
   readonly send?: (...call: Parameters<Producer["send"]>) => Promise<WriteOutcome>;
 }
@@ -36,11 +38,7 @@ export async function produceBatches(
 ): Promise<object> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs, writerName, shouldWithdraw } = options;
-  const byPartition = groupByPartition(plan?.apply(write.records) ?? write.records, ({ record, partition }) =>
-    identity !== null && record.key === null && partition === null
-      ? partitionOfKey(Buffer.from(identity.name), topic.partitions.length)
-      : partitionFor(producer, topic, record, partition),
-  );
+  const byPartition = groupByPartition(producer, write, plan);
   if (identity !== null) checkIdentity(identity, acks, byPartition.length);
   const check = recordCheck(topic);
   // Everything is checked before anything is sent, so that the corrected body can be sent again as a whole.
@@ -103,10 +101,16 @@ export async function produceBatches(
   return { topic: topic.name, offsets, version, duplicate: isRepeat || undefined };
 }
 
-function groupByPartition(
-  records: readonly Envelope[],
-  partitionOf: (envelope: Envelope) => number,
+export function groupByPartition(
+  producer: Producer,
+  { topic, identity, records: body, partitionCount = topic.partitions.length }: BufferedWrite,
+  plan: PlacementPlan | undefined,
 ): (readonly [number, readonly Envelope[]])[] {
+  const records = plan?.apply(body, partitionCount) ?? body;
+  const partitionOf = ({ record, partition }: Envelope) =>
+    identity !== null && partition === null && partitionCount > 0
+      ? partitionOfKey(record.key ?? Buffer.from(identity.name), partitionCount)
+      : partitionFor(producer, topic, record, partition);
   return records.length === 1 ? [[partitionOf(records[0]!), records]] : [...Map.groupBy(records, partitionOf)];
 }
 

@@ -48,13 +48,14 @@ import type { StreamSource } from "../writing/produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { produceStream } from "../http/streamed-write.ts";
-import { produceBatches, type BufferedWrite } from "../http/buffered-write.ts";
-import { ValuesQuery, WriteQuery, writeOptions } from "../writing/produce/write-options.ts";
+import { countOfAttempt, earlierCounts } from "../writing/produce/earlier-attempt.ts";
+import { groupByPartition, produceBatches, type BufferedWrite } from "../http/buffered-write.ts";
+import { ValuesQuery, withDelay, WriteQuery, writeOptions } from "../writing/produce/write-options.ts";
 import type { WriteOptions } from "../writing/produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../writing/produce/identity-headers.ts";
 import type { SchemaParts } from "../schemas/schema-values.ts";
 import { encodeAll, encodeEach, usesSchema, withOwnSchemas, withSchemaOf } from "../schemas/write-with-schema.ts";
-import { needsPlan, planPlacement } from "../writing/placement/placement-plan.ts";
+import { needsPlan, type PlacementPlan, planPlacement } from "../writing/placement/placement-plan.ts";
 import { bodies, BYTES, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 
@@ -275,7 +276,7 @@ export function produceAllowed(request: FastifyRequest, reply: FastifyReply, giv
   request.identity.chargeBatch?.(write.records.length);
   if (needsPlan(request.services, write.topic, write.records, write.options.followsKeys))
     return produceWithLookup(request, reply, write);
-  return produceBatches(request.services.producer, reply, write);
+  return producePlanned(request, reply, write);
 }
 
 /** Sends the write through the conditional writer, which stores it only if its key has the expected version. */
@@ -301,7 +302,25 @@ function conditional({ identity: caller, services }: FastifyRequest, write: Buff
 async function produceWithLookup(request: FastifyRequest, reply: FastifyReply, write: BufferedWrite) {
   const hasSequence = write.identity?.kind === "producer";
   const plan = await planPlacement(request, write.topic, write.records, { ...write.options, hasSequence });
-  return produceBatches(request.services.producer, reply, write, plan);
+  return producePlanned(request, reply, write, plan);
+}
+
+/** A retry goes where its first attempt went, even if the topic has gained partitions since (IK1). */
+function producePlanned({ services }: FastifyRequest, reply: FastifyReply, write: BufferedWrite, plan?: PlacementPlan) {
+  const { producer } = services;
+  const { topic, identity, options, records } = write;
+  if (identity?.kind !== "key" || earlierCounts(topic).length === 0 || records.every((one) => one.partition !== null))
+    return produceBatches(producer, reply, write, plan);
+  const batchesFor = (partitionCount: number) =>
+    new Map(
+      groupByPartition(producer, { ...write, partitionCount }, plan).map(([partition, group]) => [
+        partition,
+        group.map(({ record }) => withDelay(record, options)),
+      ]),
+    );
+  return countOfAttempt(services.settingsEngine, { topic, identity, options, batchesFor }).then((partitionCount) =>
+    produceBatches(producer, reply, { ...write, partitionCount }, plan),
+  );
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */

@@ -36,6 +36,11 @@ export interface TopicInfo {
   readonly maxMessageBytes?: number | undefined;
   /** The same for `message.timestamp.after.max.ms`. */
   readonly timestampAfterMaxMs?: number | undefined;
+  /**
+   * Each time that partitions were added, newest first, with the wall-clock time at which the leaders have forgotten
+   * the producers that last wrote before it. Only the embedded engine reports them.
+   */
+  readonly growths?: readonly { readonly fromCount: number; readonly producersExpireMs: number }[];
 }
 
 export interface BrokerInfo {

@@ -16,6 +16,8 @@ const EPOCH_MAX = 32_766;
 /** The usual form, the first batch of a partition, and the usual form again if a concurrent retry got there first. */
 const SENDS_MAX = 3;
 
+type StoredState = Omit<ProducerLookup & { readonly kind: "known" }, "kind">;
+
 interface Position {
   readonly producerEpoch: number;
   readonly baseSequence: number;
@@ -49,9 +51,17 @@ function positionFor(state: ProducerLookup, records: readonly NewRecord[], usual
   const first = { ...usual, baseSequence: 0 };
   if (state.kind === "unknown") return first;
   if (state.kind !== "known" || state.epoch === 0) return earlierPositionOf(records);
-  const isStored = ({ producerEpoch, baseSequence }: Position) =>
-    state.epoch === producerEpoch && state.lastSequence === (baseSequence + records.length - 1) % SEQUENCES;
-  return [usual, first].find(isStored) ?? null;
+  return [usual, first].find((position) => endsAt(state, position, records.length)) ?? null;
+}
+
+/** Whether these records are the batch that a partition has stored under their key. */
+export function isStoredBatch(state: StoredState, records: readonly NewRecord[]): boolean {
+  const usual = positionOf(records);
+  return [usual, { ...usual, baseSequence: 0 }].some((position) => endsAt(state, position, records.length));
+}
+
+function endsAt(state: StoredState, { producerEpoch, baseSequence }: Position, count: number): boolean {
+  return state.epoch === producerEpoch && state.lastSequence === (baseSequence + count - 1) % SEQUENCES;
 }
 
 /** Covers all that the caller specified. Never sequence 0, which a leader accepts with any higher epoch. */

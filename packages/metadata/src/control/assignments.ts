@@ -45,6 +45,7 @@ export function newPartitionRecord(
   partitionId: PartitionIndex,
   replicas: readonly NodeId[],
   intendedReplication = 0,
+  addedMs?: number,
 ): MetadataRecord | null {
   const isr = replicas.filter((id) => isActive(image, id));
   const leader = isr.find((id) => isHealthy(image, id)) ?? isr[0];
@@ -64,7 +65,7 @@ export function newPartitionRecord(
     eligibleLeaderReplicas: null,
     lastKnownElr: null,
   });
-  return intendedReplication > replicas.length ? tagEarlier(record, { intendedReplication }) : record;
+  return tagEarlier(record, { addedMs, ...(intendedReplication > replicas.length && { intendedReplication }) });
 }
 
 /** The broker's only log directory. With several, the zero UUID leaves the choice to the broker. */

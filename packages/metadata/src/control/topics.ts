@@ -107,7 +107,8 @@ function growTopic(
   const records: MetadataRecord[] = [];
   const intended = topic.partitions.get(0)?.intendedReplication;
   for (const [at, replicas] of assigned.entries()) {
-    const record = newPartitionRecord(draft.image, topic.id, present + at, replicas, intended);
+    const addedMs = at === 0 ? draft.at.wallMs : undefined;
+    const record = newPartitionRecord(draft.image, topic.id, present + at, replicas, intended, addedMs);
     if (!record)
       return reject(
         "INVALID_REPLICA_ASSIGNMENT",

@@ -108,6 +108,8 @@ export interface PartitionImage {
   readonly originalReplicas?: readonly NodeId[];
   /** The replication factor that it would have without a drain (M172). */
   readonly intendedReplication?: number;
+  /** The wall-clock time at which the topic grew, on the first partition that it gained then (M44). */
+  readonly addedMs?: number;
 }
 
 export function isMoving(partition: PartitionImage): boolean {

@@ -3,7 +3,7 @@ import { httpProblem, type Problem, throwProblem } from "@vitrine/api";
 import type { Identity } from "@vitrine/http-server";
 import { fail, type KeyStates, UNAVAILABLE_MS, WITHDRAWN } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { binaryStringOf } from "@vitrine/protocol";
+import { binaryStringOf, partitionOfKey } from "@vitrine/protocol";
 import { allowsKey, keyLimitOf } from "../../access/key-limit.ts";
 import type { CleanupPolicy } from "./cleanup-policy.ts";
 import { mayHaveStrays, queryLeaders, scanTopic } from "./locate-keys.ts";
@@ -63,9 +63,12 @@ export function needsPlan(
 export class PlacementPlan {
   /** By the records themselves, because two of one key can differ in their partitions and timestamps. */
   readonly #outcomes: ReadonlyMap<Placed, Placement | Problem>;
+  /** The records that go to the partition of their hash, wherever that is. */
+  readonly #hashed: ReadonlySet<Placed>;
 
-  constructor(outcomes: ReadonlyMap<Placed, Placement | Problem>) {
+  constructor(outcomes: ReadonlyMap<Placed, Placement | Problem>, hashed: ReadonlySet<Placed> = new Set()) {
     this.#outcomes = outcomes;
+    this.#hashed = hashed;
   }
 
   /** Undefined for a record that is partitioned as usual. Throws if its lookup failed. */
@@ -74,11 +77,17 @@ export class PlacementPlan {
     return outcome !== undefined && "status" in outcome ? throwProblem(outcome) : outcome;
   }
 
-  /** Gives the records their partitions, and replaces a tombstone with its copies. Throws if a lookup failed. */
-  apply<One extends Placed>(envelopes: readonly One[]): One[] {
+  /**
+   * Gives the records their partitions, and replaces a tombstone with its copies. Throws if a lookup failed.
+   * `partitionCount` replaces the topic's for the hashes (IK1).
+   */
+  apply<One extends Placed>(envelopes: readonly One[], partitionCount?: number): One[] {
     return envelopes.flatMap((one) => {
       const placement = this.placementOf(one);
-      return placement?.partitions.map((partition) => ({ ...one, record: placement.record, partition })) ?? one;
+      if (placement === undefined) return one;
+      const isRehashed = partitionCount !== undefined && this.#hashed.has(one);
+      const partitions = isRehashed ? [partitionOfKey(one.record.key!, partitionCount)] : placement.partitions;
+      return partitions.map((partition) => ({ ...one, record: placement.record, partition }));
     });
   }
 }
@@ -140,19 +149,22 @@ export async function planPlacement(
   }
 
   const outcomes = new Map<Placed, Placement | Problem>();
+  const hashed = new Set<Placed>();
   for (const one of keys) {
     const { records, pin } = one;
     const found = located.get(one) ?? new Map<number, number>();
     const partitionCount = topic.partitions.length;
     const isPinned = pin !== null;
+    const isHashed = isPinned || (found instanceof Map && found.size === 0 && records.every(isUnplaced));
     const placements = found instanceof Map ? placeRecords(records, found, { partitionCount, isPinned }) : [];
     for (const [at, placed] of records.entries()) {
       if (!isUnplaced(placed)) continue;
+      if (isHashed) hashed.add(placed);
       if (isPinned && isCompacted && placed.record.value === null) outcomes.set(placed, notWritten(pin));
       else outcomes.set(placed, found instanceof Map ? placements[at]! : notWritten(found));
     }
   }
-  return new PlacementPlan(outcomes);
+  return new PlacementPlan(outcomes, hashed);
 }
 
 function lacksRead({ name }: TopicInfo): Problem {
