@@ -146,7 +146,7 @@ const READERS: Record<string, (file: SavedFile, isInvalid: boolean) => Promise<r
       const csv = { delimiter: "", headerLine: null, types: "", hasSchema: false };
       const { error } = await importFile(
         new Blob([bytes]),
-        { ...csv, format, encoding, keyField: "", hasEnvelopes: false, keepsTimestamps: true, query: {} },
+        { ...csv, format, encoding, keyField: "", hasEnvelopes: false, keepsTimestamps: true, skip: 0, query: {} },
         {
           produce: (request) => http.text("POST", `/topics/${topic}/records`, request),
           onProgress() {},

@@ -73,6 +73,18 @@ test("a download keeps its bytes, and records whose request failed are reported 
   );
 });
 
+test("a failed import tells how many records to skip, and the next one skips them", async () => {
+  const rejected = { n: 1, error: { status: 422, title: "Invalid", detail: "Not a city.", retriable: false } };
+  const { page, start } = await showFile("a.ndjson", "1\n2\n", () => ndjson([{ n: 0 }, rejected]));
+  await start();
+  expect(page.text("import-resume")).toContain("Skip records set to 1.");
+  await page.click("import-back");
+  await page.fill("Skip records", "1");
+  await start();
+  expect(page.text("import-status")).toBe("1 of 1 record written to orders.");
+  expect(page.has("import-resume")).toBe(false);
+});
+
 test("a file without records cannot be imported", async () => {
   const { page } = await showFile("a.txt", "", {});
   expect(page.disabledReason("import-start")).toBe("The file contains no records.");

@@ -81,6 +81,13 @@ export function ImportFields({ form }: { form: ImportForm }) {
             />
           </>
         )}
+        <InputField
+          label="Skip records"
+          type="number"
+          min={0}
+          placeholder="0"
+          onValue={(value) => choose({ skip: Number(value) })}
+        />
         {"schema" in query && valueSchema?.schemaType === "PROTOBUF" && (
           <InputField
             label="Protobuf message"

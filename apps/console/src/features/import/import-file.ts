@@ -9,7 +9,10 @@ import { type RecordOptions, sendsCsv, toRecord } from "./to-record.ts";
 const BATCH_RECORDS = 1_000;
 const BATCH_CHARACTERS = 1_000_000;
 
-export interface ImportOptions extends ReadOptions, RecordOptions {}
+export interface ImportOptions extends ReadOptions, RecordOptions {
+  /** The records at the start of the file that are not sent (IM8). */
+  readonly skip: number;
+}
 
 interface ValidRecord {
   readonly line: number;
@@ -27,12 +30,14 @@ export interface ImportReport {
   readonly phase: "checking" | "writing" | "done" | "stopped" | "failed";
   /** Progress of the current phase, from 0 to 1. */
   readonly progress: number;
-  /** Records in the file; complete once the check has finished. */
+  /** Records in the file, except skipped ones; complete once the check has finished. */
   readonly total: number;
   readonly written: number;
   readonly failures: readonly Failure[];
   /** Where the last processed record starts; 0 before the first batch. */
   readonly lastLine: number;
+  /** How many records the next import must skip to write none twice (IM8). */
+  readonly resumeAt: number;
   /** Why the phase is `failed`. */
   readonly error: string | null;
 }
@@ -60,6 +65,7 @@ export async function importFile(
     written: 0,
     failures: [],
     lastLine: 0,
+    resumeAt: options.skip,
     error: null,
   };
   const update = (change: Partial<ImportReport>) => {
@@ -76,9 +82,10 @@ export async function importFile(
     update({ phase: "writing", progress: 0 });
     for await (const { records, table } of batches(file, options)) {
       if (signal.aborted) return update({ phase: "stopped" });
-      const { count, failures } = await writeBatch(records, table, options, produce);
+      const { count, kept, failures } = await writeBatch(records, table, options, produce);
       const written = report.written + count - failures.length;
-      update({ written, failures, progress: written / report.total, lastLine: records[count - 1]!.line });
+      const [lastLine, resumeAt] = [records[count - 1]!.line, report.resumeAt + kept];
+      update({ written, failures, progress: written / report.total, lastLine, resumeAt });
       if (failures.length > 0) return update({ phase: "failed" });
     }
     return update({ phase: "done", progress: 1 });
@@ -91,12 +98,14 @@ export async function importFile(
 async function* batches(file: Blob, options: ImportOptions) {
   let records: ValidRecord[] = [];
   let characters = 0;
+  let skipped = 0;
   let table: CsvTable | null = null;
   for await (const chunk of readItems(file, options)) {
     table = chunk.table;
     for (const item of chunk.items) {
       const record = toRecord(item, table, options);
       if ("error" in record) throw new Error(`Line ${record.line}: ${record.error}`);
+      if (skipped++ < options.skip) continue;
       records.push(record);
       characters += record.body.length;
       if (records.length < BATCH_RECORDS && characters < BATCH_CHARACTERS) continue;
@@ -115,13 +124,16 @@ interface Receipt {
   readonly error?: Problem;
 }
 
-/** The server stops at an invalid record. `count` is the number of records up to there. */
+/**
+ * The server stops at an invalid record. `count` is the number of records up to there, and `kept` the number up to the
+ * last one that may have been written.
+ */
 async function writeBatch(
   records: readonly ValidRecord[],
   table: CsvTable | null,
   options: ImportOptions,
   produce: Produce,
-): Promise<{ count: number; failures: Failure[] }> {
+): Promise<{ count: number; kept: number; failures: Failure[] }> {
   let count = records.length;
   let receipts = new Map<number | undefined, Receipt>();
   /** Applies to records without a receipt. */
@@ -140,12 +152,13 @@ async function writeBatch(
     const isRejected = error instanceof ProblemError && error.problem.status < 500 && wroteNothing(error.problem);
     requestFailure = { reason: explain(error).text, isRejected };
   }
-  const failures = records.slice(0, count).flatMap(({ line }, n) => {
+  const outcomes = records.slice(0, count).map(({ line }, n) => {
     const problem = receipts.get(n)?.error;
     if (problem !== undefined) return { line, reason: problemText(problem), isRejected: wroteNothing(problem) };
-    return receipts.has(n) ? [] : { line, ...requestFailure };
+    return receipts.has(n) ? null : { line, ...requestFailure };
   });
-  return { count, failures };
+  const kept = outcomes.findLastIndex((failure) => failure?.isRejected !== true) + 1;
+  return { count, kept, failures: outcomes.filter((failure) => failure !== null) };
 }
 
 function wroteNothing({ side_effects: effects }: Problem): boolean {

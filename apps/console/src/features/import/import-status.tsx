@@ -4,7 +4,7 @@ import type { Failure, ImportReport } from "./import-file.ts";
 
 /** Progress while the import runs, then what happened to every record (IM6). */
 export function ImportStatus({ report, topic }: { report: ImportReport; topic: string }) {
-  const { phase, progress, failures, error } = report;
+  const { phase, progress, failures, error, resumeAt } = report;
   return (
     <div className="flex flex-col gap-3">
       <p role="status" className="text-sm font-medium" data-testid="import-status" data-phase={phase}>
@@ -19,6 +19,11 @@ export function ImportStatus({ report, topic }: { report: ImportReport; topic: s
         >
           <div className="h-full bg-accent" style={{ width: `${progress * 100}%` }} />
         </div>
+      )}
+      {(phase === "failed" || phase === "stopped") && resumeAt > 0 && (
+        <p className="text-sm text-ink-2" data-testid="import-resume">
+          To continue without duplicates, import the file again with Skip records set to {resumeAt}.
+        </p>
       )}
       {error !== null && (
         <p role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm text-bad" data-testid="import-error">

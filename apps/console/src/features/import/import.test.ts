@@ -13,6 +13,7 @@ const defaults: ImportOptions = {
   headerLine: null,
   types: "",
   hasSchema: false,
+  skip: 0,
   keyField: "",
   hasEnvelopes: false,
   keepsTimestamps: true,
@@ -154,7 +155,7 @@ describe("a run", () => {
     const report = await run(numbers(2_500), (request) =>
       requests++ === 0 ? Promise.resolve(receipts(1_000)) : unreachable(request),
     );
-    expect(report).toMatchObject({ phase: "failed", total: 2_500, written: 1_000, lastLine: 2_000 });
+    expect(report).toMatchObject({ phase: "failed", total: 2_500, written: 1_000, lastLine: 2_000, resumeAt: 2_000 });
     expect(report.failures.filter(({ isRejected }) => !isRejected)).toHaveLength(1_000);
   });
 
@@ -166,6 +167,25 @@ describe("a run", () => {
       written: 1,
       failures: [{ line: 2, isRejected: false }],
     });
+  });
+
+  test("IM8 an import that skips `resumeAt` records writes each record once", async () => {
+    const error = httpProblem("schema-mismatch", "no", { status: 422, title: "Mismatch" });
+    const stored: string[] = [];
+    const produce: Produce = async ({ body }) => {
+      const lines = (body as string).split("\n").slice(0, -1);
+      const taken = lines.findIndex((line) => line.includes("bad"));
+      stored.push(...(taken < 0 ? lines : lines.slice(0, taken)));
+      if (taken < 0) return receipts(lines.length);
+      const all = [...Array.from({ length: taken }, (_, n) => ({ n })), { n: taken, error }];
+      throw new ProblemError({ ...error, records: taken + 1, taken, receipts: all });
+    };
+    const values = Array.from({ length: 2_500 }, (_, n) => n);
+    const fileWith = (...bad: number[]) => JSON.stringify(values.map((n) => (bad.includes(n) ? "bad" : n)));
+    let skip = 0;
+    for (const bad of [[1_200, 1_201, 2_400], [1_201, 2_400], [2_400], []])
+      ({ resumeAt: skip } = await run(fileWith(...bad), produce, { format: "json", skip }));
+    expect(stored).toEqual(values.map((n) => `{"value":${n}}`));
   });
 
   test("IM6 the import stops at a record that the server rejects", async () => {

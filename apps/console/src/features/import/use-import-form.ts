@@ -15,6 +15,7 @@ interface Choices {
   readonly encoding: string;
   readonly delimiter: string;
   readonly headerLine: number | null;
+  readonly skip: number;
   readonly keyField: string;
   readonly hasEnvelopes: boolean | null;
   readonly keepsTimestamps: boolean;
@@ -30,6 +31,7 @@ const defaults: Choices = {
   encoding: "utf-8",
   delimiter: "",
   headerLine: null,
+  skip: 0,
   keyField: "",
   hasEnvelopes: null,
   keepsTimestamps: true,
@@ -95,6 +97,7 @@ export function useImportForm(topic: string, file: File, fileId: number) {
     headerLine,
     types,
     hasSchema,
+    skip: choices.skip,
     keyField,
     hasEnvelopes,
     keepsTimestamps,
