@@ -70,8 +70,13 @@ export class FetchStarts {
       (spec.topicId === topic.id || spec.topicName === topic.name) &&
       spec.fetchOffset >= log.logStartOffset &&
       spec.fetchOffset <= log.highWatermark;
-    return [...traffic.fetchers.connectionsOf(client, topic.id, partition)].filter(
+    const fetching = [...traffic.fetchers.connectionsOf(client, topic.id, partition)].filter(
       ({ atMs, sessionId, specs }) => atMs > sinceMs && (sessions.partitionsOf(sessionId) ?? specs).some(isValid),
     );
+    // A member fetches only after it has joined, so connections that began earlier are all other consumers' (GR4).
+    const joins = this.#memberships.get(clientKey(client));
+    const mayBeMember = (one: { readonly sinceMs: number }) =>
+      joins?.some((join) => join.sinceMs <= one.sinceMs) ?? true;
+    return fetching.some(mayBeMember) ? fetching : [];
   }
 }

@@ -137,6 +137,24 @@ test.each(["librdkafka", "kgo"])("GR7: %s has asked for a missing topic, and joi
   expect(await check("whyNotCaughtUp")).toEqual(PASSED);
 });
 
+test("GR4: the fetch of an earlier consumer without a group does not make a group ready", async () => {
+  const { node, admin, service, member } = await scene();
+  await service.leave(member);
+  const reader = new Connection(node, "rdkafka");
+  const read = () => reader.fetch("orders.eu", new Map([[0, 2]]));
+  await read();
+  const readMs = Date.now();
+  await vi.waitUntil(() => Date.now() > readMs, UNTIL);
+  const twin = await service.start("rdkafka");
+  const wait = new GroupWait(admin(), new GroupTimes(node.engine), new KnownRuns());
+  const whyNotReady = async () => wait.whyNotReady(await admin().describeGroup("billing"));
+  for (let polls = 0; polls < 20; polls++) {
+    await read();
+    expect(await whyNotReady()).toEqual([expect.stringContaining("client rdkafka is not fetching")]);
+  }
+  expect(await whilePolling(() => service.poll(twin), whyNotReady)).toEqual([]);
+});
+
 test("GR4: the fetch of another group with the same client id does not make a group ready", async () => {
   const { node, admin, service, member } = await scene();
   const audit = new ScriptedService(node, { ...service.options, group: "audit" });
