@@ -25,7 +25,12 @@ const quiet = Object.fromEntries(CLUSTER_SERIES.map((name) => [name, 0])) as unk
 function second(tables: LiveTables, ts: number, inMsgs: number | null, urp = 0): void {
   tables.set("metrics", String(ts), metricsColumns.row({ ...quiet, ts, in_msgs: inMsgs ?? 0, urp }));
   tables.set("nodes", "1", nodeColumns.row({ id: 1, in_msgs: inMsgs } as unknown as NodeFields));
-  const topic = { name: "__proto__", in_msgs: inMsgs ?? 0, in_bytes: 10 } as unknown as TopicFields;
+  const topic = {
+    name: "__proto__",
+    topic_id: "abcdefgh",
+    in_msgs: inMsgs ?? 0,
+    in_bytes: 10,
+  } as unknown as TopicFields;
   tables.set("topics", "__proto__", topicColumns.row(topic));
 }
 
@@ -50,7 +55,7 @@ test("a minute has the average of each rate and the maximum of other values", ()
   for (const [at, { cluster, topics }] of retained.entries()) {
     expect(cluster[0]).toBeCloseTo(expected[at]![0], 0);
     expect(cluster[CLUSTER_SERIES.indexOf("urp")]).toBe(expected[at]![1]);
-    expect(Object.keys(topics)).toEqual(["__proto__"]);
+    expect(Object.keys(topics)).toEqual(["__proto__/abcdef"]);
   }
   expect([...minutes.since(NOON + 10 * 60_000)].length).toBe(10);
 });

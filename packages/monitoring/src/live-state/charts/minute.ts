@@ -33,6 +33,7 @@ export interface Minute {
   /** The start of the minute. */
   readonly ts: number;
   readonly cluster: MetricValues;
+  /** By `topicKey`. Up to 0.6.0, by name. */
   readonly topics: Readonly<Record<string, MetricValues>>;
   readonly groups: Readonly<Record<string, MetricValues>>;
 }
@@ -44,6 +45,9 @@ const NAMED_MAX = 100;
 const NAMED_EVERY_MS = 10_000;
 
 const RATES: ReadonlySet<string> = new Set(["in_msgs", "out_msgs", "in_bytes", "out_bytes"]);
+
+/** The start of its id tells a topic from its predecessors. The whole id would shorten the history that fits. */
+export const topicKey = (name: string, topicId: string): string => `${name}/${topicId.slice(0, 6)}`;
 
 /** Collects the samples of the current minute. */
 export class MinuteSamples {
@@ -107,7 +111,8 @@ export class MinuteSamples {
 type Named = readonly [name: string, values: MetricValues];
 
 function topicValues(row: Row): Named {
-  return [topicColumns.get(row, "name"), [topicColumns.get(row, "in_msgs"), topicColumns.get(row, "in_bytes")]];
+  const key = topicKey(topicColumns.get(row, "name"), topicColumns.get(row, "topic_id"));
+  return [key, [topicColumns.get(row, "in_msgs"), topicColumns.get(row, "in_bytes")]];
 }
 
 function groupValues(row: Row): Named {

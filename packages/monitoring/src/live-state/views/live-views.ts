@@ -1,9 +1,9 @@
 /** The live state as one viewer may see it. Request handlers get this handle, never the source or the hub. */
-import { groupColumns, metricsColumns, type ProblemList, type ViewSpec } from "@vitrine/api";
+import { groupColumns, metricsColumns, type ProblemList, topicColumns, type ViewSpec } from "@vitrine/api";
 import { awaitedTopics, type NodeId, ownValue } from "@vitrine/core";
 import type { Visibility, VisibilitySource } from "@vitrine/kafka-client/engine";
 import type { GroupTimes, TopicGroup } from "@vitrine/operations";
-import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
+import { CLUSTER_SERIES, type MetricValues, type Minute, topicKey } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
 import { type TopicTraffic, topicTraffic } from "./topic-traffic.ts";
@@ -129,8 +129,15 @@ export class LiveViews {
     if (!minutes) return null;
     const visibility = this.#visibility();
     if (visibility !== undefined && !(of ? visibility.canSee(of.type, of.name) : visibility.seesCluster)) return [];
+    const topic = of?.type === "topic" ? this.#source.tables.get("topics", of.name) : undefined;
+    const valuesOf = ({ cluster, topics, groups }: Minute) => {
+      if (of?.type !== "topic") return of === undefined ? cluster : ownValue(groups, of.name);
+      return (
+        topic && (ownValue(topics, topicKey(of.name, topicColumns.get(topic, "topic_id"))) ?? ownValue(topics, of.name))
+      );
+    };
     const rows = [...minutes.since(fromMs)].flatMap((minute): ChartRow[] => {
-      const values = of === undefined ? minute.cluster : ownValue(minute[`${of.type}s`], of.name);
+      const values = valuesOf(minute);
       return values === undefined ? [] : [[minute.ts, values]];
     });
     return visibility !== undefined && of?.type === "group" ? this.#visibleLag(visibility, of.name, rows) : rows;
