@@ -17,7 +17,7 @@ export interface FilePosition extends Checksums {
   readonly types: string | null;
 }
 
-/** A position, with the file's modification time and size at the last scan before it was reached. */
+/** A position, with the file's modification time and size when it was reached. */
 export interface LastRead {
   readonly position: FilePosition;
   readonly modifiedMs: number;

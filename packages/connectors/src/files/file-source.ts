@@ -32,7 +32,7 @@ import {
   isTransient,
   statFile,
 } from "./found-files.ts";
-import { checkCompressed, findSuccessors } from "./rotated-copies.ts";
+import { checkCompressed, findSuccessors, hasContent } from "./rotated-copies.ts";
 import type { FileRecord } from "./file-splitter.ts";
 
 /** Directory scans may take a tenth of the time. */
@@ -76,8 +76,10 @@ class FileSourceTask implements SourceTask {
   /** By inode, the quiet files whose last line waits for its line break (IO10). */
   readonly #unfinished = new Map<string, FoundFile>();
   #problems = "";
-  /** Inodes of files that were rotated before the connector was created. */
-  readonly #ignored = new Set<string>();
+  /** Inodes of the rotated files that the last scan did not recognize: old ones, and copies of what was read. */
+  #unknown = new Set<string>();
+  /** Unread lines may be in a copy, so nothing is read before the next search for successors. */
+  #mustSearch = false;
   /** The file of each batch that is not written yet, oldest first. */
   readonly #inFlight: FollowedFile[] = [];
   /** Inodes of files that were moved or deleted, whose stored offsets may not be reset yet. */
@@ -109,15 +111,16 @@ class FileSourceTask implements SourceTask {
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     try {
       while (!signal.aborted) {
-        if (performance.now() >= this.#nextScanMs) await this.#scan();
+        if (this.#mustSearch || performance.now() >= this.#nextScanMs) await this.#scan();
         for (const source of this.#sources.values()) {
+          if (this.#mustSearch) break;
           const records = await this.#next(source);
           if (this.#reset !== null) return [];
           if (records.length === 0) continue;
           if (this.written !== undefined) this.#inFlight.push(source.file);
           return records;
         }
-        await pause(Math.max(1, this.#nextScanMs - performance.now()), signal);
+        if (!this.#mustSearch) await pause(Math.max(1, this.#nextScanMs - performance.now()), signal);
       }
       return [];
     } catch (error) {
@@ -166,6 +169,7 @@ class FileSourceTask implements SourceTask {
       do {
         const records = this.#records(source, await file.read(this.#config["batch.size"]));
         if (records.length > 0) return records;
+        if (this.#mustSearch) return await this.#afterOverwrite(source);
       } while (file.hasMore);
       if (this.#sources.size > OPEN_MAX && source.isQuiet) await file.close();
     }
@@ -194,11 +198,24 @@ class FileSourceTask implements SourceTask {
     return [];
   }
 
+  async #afterOverwrite({ file, found }: Source): Promise<[]> {
+    if (this.#last?.file === file) this.#last = { ...this.#last, file: null };
+    // It may now be a copy of lines that were read, which the search decides.
+    if (this.#isRotated(found)) {
+      this.#sources.delete(found.inode);
+      await file.close();
+    }
+    return [];
+  }
+
+  #isRotated({ path }: FoundFile): boolean {
+    const { file } = this.#config;
+    return file !== null && basename(file) !== basename(path);
+  }
+
   /** Whether a writer may continue the file after any pause. Otherwise a quiet file counts as finished. */
   #isFollowed({ found }: Source): boolean {
-    const { file, "last.line.wait.ms": waitMs } = this.#config;
-    const isCopy = file !== null && basename(file) !== basename(found.path);
-    return waitMs === null && !isCopy && cleanupOf(this.#config) === "NONE";
+    return this.#config["last.line.wait.ms"] === null && !this.#isRotated(found) && cleanupOf(this.#config) === "NONE";
   }
 
   /** Forgets the files that have changed or disappeared, and reports the others. */
@@ -236,7 +253,9 @@ class FileSourceTask implements SourceTask {
   }
 
   async #scan(): Promise<void> {
-    if (this.#nextScanMs === 0 || performance.now() - this.#nextScanMs > UNWATCHED_MS) await this.#findSuccessors();
+    const wasUnwatched = this.#nextScanMs === 0 || performance.now() - this.#nextScanMs > UNWATCHED_MS;
+    if (wasUnwatched || this.#mustSearch) await this.#findSuccessors();
+    this.#mustSearch = false;
     const startedMs = performance.now();
     const all = await this.#find();
     await this.#reportMissing(all.length === 0);
@@ -289,14 +308,24 @@ class FileSourceTask implements SourceTask {
       return await findFiles(directory, (name) => this.#accepts(name) && !isCompressed(name) && !isAppendLog(name));
     // All successors are read, so only the oldest counts as the newest known copy.
     const [oldest] = this.#successors.keys();
-    return await findWithRotated(file!, async ({ inode }) => {
+    const unknown = new Set<string>();
+    const all = await findWithRotated(file!, async (found) => {
+      const { inode } = found;
       if (this.#successors.has(inode)) return inode === oldest;
       if (this.#sources.has(inode)) return true;
-      if (this.#ignored.has(inode)) return false;
-      const isKnown = (await this.#stored(inode)) !== null;
-      if (!isKnown) this.#ignored.add(inode);
-      return isKnown;
+      const stored = this.#unknown.has(inode) ? null : await this.#stored(inode);
+      // A new copy can have the inode of a deleted one.
+      if (stored !== null && (await hasContent(found, stored))) return true;
+      unknown.add(inode);
+      return false;
     });
+    this.#mustSearch = this.#nextScanMs !== 0 && !unknown.isSubsetOf(this.#unknown);
+    this.#unknown = unknown;
+    // Unless the log was renamed, an unknown file after a known one is a copy, which is read only as a successor.
+    const current = all.find((found) => !this.#isRotated(found));
+    if (this.#last === null || current === undefined || !all.some(({ inode }) => unknown.has(inode))) return all;
+    const isRenamed = !this.#sources.has(current.inode) && (await this.#stored(current.inode)) === null;
+    return isRenamed ? all : all.filter(({ inode }) => !unknown.has(inode));
   }
 
   async #follow({ path, inode }: FoundFile): Promise<FollowedFile | null> {
@@ -305,7 +334,10 @@ class FileSourceTask implements SourceTask {
         splitter: (position, header) => this.#format.splitter(position, header),
         header: this.#format.headerSearch,
         recordBytesMax: this.#config["record.max.bytes"],
-        onOverwritten: (now) => this.#context!.log("info", `${now} has new content and is read from its beginning`),
+        onOverwritten: (now) => {
+          this.#context!.log("info", `${now} has new content and is read from its beginning`);
+          this.#mustSearch = this.#config.file !== null;
+        },
       });
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
@@ -341,12 +373,12 @@ class FileSourceTask implements SourceTask {
           headers,
           timestampMs,
           sourcePartition,
-          sourceOffset: file.positionAfter(batch[i]!, this.#hasTypes, found),
+          sourceOffset: file.positionAfter(batch[i]!, this.#hasTypes),
         });
       }
     }
     const offset = records.at(-1)?.sourceOffset;
-    if (offset !== undefined && found.modifiedMs >= Number(this.#last?.offset["modifiedMs"] ?? 0))
+    if (offset !== undefined && Number(offset["modifiedMs"]) >= Number(this.#last?.offset["modifiedMs"] ?? 0))
       this.#last = { offset, file };
     return records;
   }

@@ -6,7 +6,7 @@ import type { FileError } from "@vitrine/formats/files";
 import { CR, LF } from "@vitrine/formats/lines";
 import type { FilePosition } from "./file-position.ts";
 import { type Checksums, extended, matchesHead, matchesTail, NO_CHECKSUMS, readAt } from "./fingerprint.ts";
-import { type FoundFile, millisOf } from "./found-files.ts";
+import { millisOf } from "./found-files.ts";
 import type { FileRecord, FileSplitter } from "./file-splitter.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -60,6 +60,8 @@ export class FollowedFile {
   #checksums: Checksums = NO_CHECKSUMS;
   /** The ctime at which the checksums last matched; null if they must be verified. */
   #verifiedChangeMs: number | null = null;
+  /** From after the latest read, so that a copy that lacks some of its bytes is not newer. */
+  #status = { modifiedMs: 0, sizeBytes: 0 };
   #nextVerificationMs = 0;
   #mustRead = true;
   #isDeleted = false;
@@ -134,12 +136,12 @@ export class FollowedFile {
     this.#isDeleted = true;
   }
 
-  /** The next records, `max` at most; none once every complete record has been returned. */
+  /** The next records, `max` at most; none once every complete record has been returned, or after an overwrite. */
   async read(max: number): Promise<FileRecord[]> {
     const handle = (this.#handle ??= await this.#reopen());
     // Without a handle the file has been renamed, and the next scan finds it.
     if (handle === null) this.#mustRead = false;
-    while (handle !== null && this.#mustRead && this.#ready.length === 0) await this.#readChunk(handle);
+    while (handle !== null && this.#mustRead && this.#ready.length === 0) if (!(await this.#readChunk(handle))) break;
     return this.#ready.splice(0, max);
   }
 
@@ -163,7 +165,7 @@ export class FollowedFile {
   }
 
   /** The offset to store once `record`, from the latest `read` or `takeLast`, is written. */
-  positionAfter({ start, end, isOpen }: FileRecord, hasTypes: boolean, { modifiedMs, sizeBytes }: FoundFile): Position {
+  positionAfter({ start, end, isOpen }: FileRecord, hasTypes: boolean): Position {
     const { table } = this;
     const isInferred = hasTypes && table !== null && "typeLetters" in table;
     const types = isInferred ? table.typeLetters : this.types;
@@ -176,8 +178,7 @@ export class FollowedFile {
       tailEnd,
       tailCrc32,
       changedMs: this.#verifiedChangeMs,
-      modifiedMs,
-      sizeBytes,
+      ...this.#status,
       headerEnd: this.#header?.end ?? null,
       openStart: isOpen === true ? start : null,
       hasErrors: this.hasErrors,
@@ -206,18 +207,25 @@ export class FollowedFile {
     if (previous !== LF) this.#openEnding = { isAfterCr: previous === CR, openStart };
   }
 
-  /** Verifies after reading, so that bytes of a newer version of the file are never taken for a continuation. */
-  async #readChunk(handle: FileHandle): Promise<void> {
+  /**
+   * False if the file was overwritten. It verifies after reading, so that bytes of a newer version are never taken for
+   * a continuation.
+   */
+  async #readChunk(handle: FileHandle): Promise<boolean> {
     const search = this.#header === null ? this.#options.header : null;
     const from = search === null ? this.#readTo : 0;
     const chunk = search === null ? await readAt(handle, from, CHUNK_BYTES) : await this.#readStart(handle, search);
     // The new checksums include the chunk, in case the file was overwritten right after it was read.
     const checksums = await extended(handle, this.#checksums, from + chunk.length, chunk);
-    if (!(await this.#isIntact(handle, checksums))) return this.#restart();
+    if (!(await this.#isIntact(handle, checksums))) {
+      this.#restart();
+      return false;
+    }
     this.#checksums = checksums;
     if (search !== null) this.#findHeader(chunk, search);
     else if (chunk.length === 0) this.#mustRead = false;
     else this.#split(chunk);
+    return true;
   }
 
   #split(chunk: Buffer): void {
@@ -239,7 +247,8 @@ export class FollowedFile {
 
   async #isIntact(handle: FileHandle, checksums: Checksums): Promise<boolean> {
     const nowMs = Date.now();
-    const { size, ctimeNs } = await handle.stat({ bigint: true });
+    const { size, mtimeMs, ctimeNs } = await handle.stat({ bigint: true });
+    this.#status = { modifiedMs: Number(mtimeMs), sizeBytes: Number(size) };
     const ctimeMs = millisOf(ctimeNs);
     if (size < this.#readTo) return false;
     if (ctimeMs === this.#verifiedChangeMs) return true;

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { startSource, type TestedSource } from "@vitrine/connect/testing";
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { fileSource } from "./index.ts";
 
 let directory = "";
@@ -86,12 +86,64 @@ test.each([
   expect(await values(await start(second), 1)).toEqual(["5"]);
 });
 
-test("the rest of a log is read from the copy that copytruncate made", async () => {
-  const first = await afterFirstLine();
-  append("app.log", "2\n");
-  copyFileSync(path("app.log"), path("app.log.1"));
-  writeFileSync(path("app.log"), "3\n");
-  expect(await values(await start(first), 2)).toEqual(["2", "3"]);
+/** As logrotate does it. `between` runs after the copy is made, and before the log is emptied. */
+async function copyTruncate(copy: string, between?: () => unknown): Promise<void> {
+  copyFileSync(path("app.log"), path(copy));
+  utimesSync(path(copy), ++clockS, clockS);
+  await between?.();
+  writeFileSync(path("app.log"), "");
+}
+
+describe.each(["running", "stopped"])("copytruncate while the source is %s", (state) => {
+  const resumed = async (source: TestedSource) => (state === "stopped" ? await start(source) : source);
+
+  test.each([
+    ["new files", (line: number) => `app.log-${line}`],
+    ["one file that is overwritten", () => "app.log.1"],
+  ])("the rest of each log is read once from its copy, in %s", async (_, copyName) => {
+    let source = await afterFirstLine();
+    for (const line of [2, 4, 6]) {
+      append("app.log", `${line}\n`);
+      await copyTruncate(copyName(line));
+      append("app.log", `${line + 1}\n`);
+      source = await resumed(source);
+      expect(await values(source, 2)).toEqual([`${line}`, `${line + 1}`]);
+    }
+  });
+
+  test("a copy is not read while its log goes on, nor afterwards if it has nothing new", async () => {
+    let source = await afterFirstLine();
+    append("app.log", "2\n");
+    await copyTruncate("app.log-1");
+    append("app.log", "3\n");
+    expect(await values(source, 2)).toEqual(["2", "3"]);
+    await copyTruncate("app.log-2", async () => {
+      append("app.log", "4\n");
+      source = await resumed(source);
+      expect(await values(source, 1)).toEqual(["4"]);
+    });
+    append("app.log", "5\n");
+    expect(await values(await resumed(source), 1)).toEqual(["5"]);
+  });
+
+  test("a log that was filled and emptied between two scans is read from its copy", async () => {
+    const source = await afterFirstLine();
+    append("app.log", "2\n");
+    await copyTruncate("app.log-1");
+    expect(await values(source, 1)).toEqual(["2"]);
+    append("app.log", "3\n");
+    await copyTruncate("app.log-2");
+    expect(await values(await resumed(source), 1)).toEqual(["3"]);
+  });
+
+  test("unread lines in a compressed copy fail the task", async () => {
+    const source = await afterFirstLine();
+    append("app.log", "2\n");
+    await copyTruncate("app.log.1");
+    convert("app.log.1", "app.log.1.gz");
+    append("app.log", "3\n");
+    await expect((await resumed(source)).next(1)).rejects.toThrow(`into ${path("app.log.1.gz")};`);
+  });
 });
 
 test("a paused task reads the rest of the log that it holds open, but fails for an archive after it", async () => {

@@ -1,6 +1,6 @@
 /**
- * What became of the log that was read last, while the source did not watch it (IO16a). Compression and `copytruncate`
- * give its content another inode, so it is recognized by its checksums.
+ * What became of the log that was read last (IO16a). Compression and `copytruncate` give its content another inode, so
+ * it is recognized by its checksums.
  */
 import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { pipeline, type Transform } from "node:stream";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { CR, LF } from "@vitrine/formats/lines";
 import type { LastRead } from "./file-position.ts";
-import { matchesHead, matchesTail, StreamChecksums } from "./fingerprint.ts";
+import { type Checksums, matchesHead, matchesTail, StreamChecksums } from "./fingerprint.ts";
 import { type FoundFile, findFiles, isCompressed, isRotated } from "./found-files.ts";
 
 const DECOMPRESSORS = new Map<string, () => Transform>([
@@ -35,7 +35,7 @@ export async function findSuccessors(path: string, last: LastRead): Promise<Succ
   const own = join(dirname(path), basename(path));
   const all = await findFiles(dirname(path), (name) => name === basename(path) || isRotated(path, plainName(name)));
   const current = all.find((file) => file.path === own);
-  if (current !== undefined && (await hasContent(current, last))) return { same: null, later: [] };
+  if (current !== undefined && (await hasContent(current, last.position))) return { same: null, later: [] };
   const copies = withoutUnfinished(all).filter(
     (file) => file !== current && file.modifiedMs >= last.modifiedMs - ROUNDING_MS,
   );
@@ -45,7 +45,7 @@ export async function findSuccessors(path: string, last: LastRead): Promise<Succ
   for (const file of copies.toReversed()) {
     const { isSame, hasUnread } = isCompressed(file.path)
       ? await compare(file, last)
-      : { isSame: await hasContent(file, last), hasUnread: false };
+      : { isSame: await hasContent(file, last.position), hasUnread: false };
     if (!isSame && file.modifiedMs <= last.modifiedMs) continue;
     if (isCompressed(file.path)) unread.push(...(hasUnread && !(isSame && last.isOpen) ? [file] : []));
     else if (isSame) same = file;
@@ -79,7 +79,7 @@ function isUnchanged(file: FoundFile, { position, modifiedMs, sizeBytes }: LastR
   return file.modifiedMs <= modifiedMs && position.position >= sizeBytes;
 }
 
-async function hasContent({ path }: FoundFile, { position }: LastRead): Promise<boolean> {
+export async function hasContent({ path }: FoundFile, position: Checksums): Promise<boolean> {
   try {
     await using handle = await open(path, "r");
     return (await matchesTail(handle, position)) && (await matchesHead(handle, position));
