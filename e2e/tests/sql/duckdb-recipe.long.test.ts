@@ -51,7 +51,7 @@ const TYPED = [
   ],
   ["DECIMAL(60, 30)", "-123456789012.25", "DECIMAL(38,2) -123456789012.25"],
   ["DECIMAL(20, 9)", "0.000000125", "DECIMAL(20,9) 0.000000125"],
-  ["DECIMAL(50, 0)", `1${"0".repeat(40)}.0`, "DOUBLE 1e+40"],
+  ["DECIMAL(50, 0)", `1${"0".repeat(37)}.0`, `DECIMAL(38,0) 1${"0".repeat(37)}`],
   ["INT", "1", "INTEGER 1"],
   ["BIGINT", "9007199254740993", "BIGINT 9007199254740993"],
   ["DOUBLE", "2", "DOUBLE 2.0"],
@@ -119,7 +119,7 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     await expect(run(counting)).rejects.toMatchObject({ stdout: "" });
   });
 
-  test("declared columns keep their types and values, or have a warning", async () => {
+  test("declared columns keep their types and values, or fail the query", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const env = { ...process.env, PATH: `${dirname(program)}${delimiter}${process.env["PATH"]}`, TZ: "America/Lima" };
     const command = [await vitrineEntry(), "sql", "--duckdb", "--json", "--url", new URL(cluster.url).origin];
@@ -140,7 +140,9 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     const items = TYPED.map((_, at) => `typeof(c${at}) || ' ' || c${at}::VARCHAR AS c${at}`);
     const { stdout, stderr } = await run(`SELECT ${items.join()} FROM typed WHERE id = 1`);
     expect(Object.values(JSON.parse(stdout) as object)).toEqual(TYPED.map(([, , expected]) => expected));
-    expect(stderr).toMatch(/^[^\n]*C4 is rounded to a DOUBLE, because its values need 41 digits[^\n]*\n$/);
+    expect(stderr).toBe("");
+    await runSql(cluster, `INSERT INTO typed (id, c4) VALUES (3, 1${"0".repeat(40)}.0)`);
+    await expect(run("SELECT sum(c4) FROM typed")).rejects.toThrow("C4 needs 41 digits");
     const sum = await run(
       "SELECT sum(c0) = 0.3 AS a, hour(max(c13)::TIMESTAMPTZ AT TIME ZONE 'Asia/Tokyo') b FROM typed",
     );

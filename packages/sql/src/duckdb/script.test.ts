@@ -10,6 +10,7 @@ const sampleOf = (types: Record<string, string>, more: Partial<SourceSample> = {
 const SAMPLES = new Map([
   ["orders", sampleOf({ ID: "BIGINT", SHIP: "STRUCT<CITY STRING, SENT TIMESTAMP>", RAW: "BYTES" })],
   ["web-clicks", sampleOf({ URL: "STRING", SEEN: "TIMESTAMP" }, { isDeclared: false })],
+  ["wide", sampleOf({ N: "DECIMAL(50, 0)" })],
   ["unused", sampleOf({ N: "INTEGER" }, { isDeclared: false, isEmpty: true })],
 ]);
 
@@ -60,9 +61,17 @@ test.each([
   const item = { kind: "DECIMAL", precision: 48, scale: 10 } as const;
   const column = new TypedColumn({ kind: "MAP", key: { kind: "STRING" }, value: { kind: "ARRAY", item } }, true);
   for (const value of values) expect(column.cellOf({ a: [value, null] })).toBe(`{"a":["${value}",null]}`);
-  const { sql, differences } = column.reader("PRICES");
+  const { sql, obstacle } = column.reader("PRICES");
   expect(sql).toBe(`from_json_strict("PRICES"::VARCHAR, '"MAP(VARCHAR, ${expected}[])"')`);
-  expect(differences).toHaveLength(expected === "DOUBLE" ? 1 : 0);
+  expect(obstacle).toBe(expected === "DOUBLE" ? "needs 39 digits, but DuckDB's DECIMAL has 38" : null);
+});
+
+test("a column that DuckDB would round fails the query that uses it", async () => {
+  const { exports, finish } = await scriptOf("SELECT * FROM wide");
+  exports[0]!.lineOf(["N"], ["9".repeat(39)]);
+  expect(finish().script).toContain(
+    `CREATE VIEW "wide" AS SELECT * REPLACE (CASE WHEN error('\`wide\`.N needs 39 digits, but DuckDB''s`,
+  );
 });
 
 test("a query on one line has its variables' values, and no comments or control characters", () => {

@@ -143,16 +143,24 @@ function exportOf({ text, typed }: ExportedSource, tokens: readonly Token[]): So
 }
 
 function tableStatement({ name, columns, typed, isEmpty }: ExportedSource, file: number, warnings: string[]): string {
+  const rejections: string[] = [];
   const readers = Array.from(typed, ([column, values]) => {
-    const { sql, differences } = values.reader(column);
-    warnings.push(...differences.map((text) => `In DuckDB, ${formatName(name)}.${formatName(column)} ${text}.`));
+    const { sql, differences, obstacle } = values.reader(column);
+    const fullName = `${formatName(name)}.${formatName(column)}`;
+    warnings.push(...differences.map((text) => `In DuckDB, ${fullName} ${text}.`));
+    if (obstacle !== null) {
+      const message = formatString(`${fullName} ${obstacle}; leave that column out, or query it without --duckdb`);
+      rejections.push(`CASE WHEN error(${message}) THEN ${quoted(column)} END AS ${quoted(column)}`);
+    }
     return `${sql} AS ${quoted(column)}`;
   });
   // Without rows, DuckDB cannot find the columns.
   const stated = columns.map((column) => `${quoted(column.name)}:'JSON'`);
   const rows = `read_ndjson('${file}', ${isEmpty ? `columns={${stated.join()}}` : "sample_size=-1"})`;
   const select = readers.length > 0 ? `SELECT * REPLACE (${readers.join()}) ` : "";
-  return `CREATE TABLE ${quoted(name)} AS ${select}FROM ${rows}`;
+  if (rejections.length === 0) return `CREATE TABLE ${quoted(name)} AS ${select}FROM ${rows}`;
+  // A view computes only the columns that the query uses.
+  return `CREATE VIEW ${quoted(name)} AS SELECT * REPLACE (${rejections.join()}) FROM (${select}FROM ${rows})`;
 }
 
 function convertsDeclaredTime(tokens: readonly Token[], sources: readonly ExportedSource[]): boolean {

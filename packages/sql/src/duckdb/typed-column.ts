@@ -12,6 +12,11 @@ export function containsType(type: SqlType, kinds: readonly SqlType["kind"][]): 
   return kinds.includes(type.kind);
 }
 
+interface Findings {
+  readonly differences: string[];
+  obstacle: string | null;
+}
+
 export class TypedColumn {
   readonly #type: SqlType;
   readonly #timestamp: string;
@@ -32,12 +37,15 @@ export class TypedColumn {
     return value === null ? null : JSON.stringify(this.#withNumbersAsText(value, this.#type));
   }
 
-  /** The expression that reads the cells. It depends on their digits, so it comes after the last one. */
-  reader(name: string): { readonly sql: string; readonly differences: readonly string[] } {
-    if (this.#type.kind === "BYTES") return { sql: `from_base64(${quoted(name)}::JSON ->> '$')`, differences: [] };
-    const differences: string[] = [];
-    const structure = JSON.stringify(this.#typeName(this.#type, differences)).replaceAll("'", "''");
-    return { sql: `from_json_strict(${quoted(name)}::VARCHAR, '${structure}')`, differences };
+  /**
+   * The expression that reads the cells. It depends on their digits, so it comes after the last one. With an
+   * `obstacle`, it would round them.
+   */
+  reader(name: string): Readonly<Findings> & { readonly sql: string } {
+    const findings: Findings = { differences: [], obstacle: null };
+    if (this.#type.kind === "BYTES") return { ...findings, sql: `from_base64(${quoted(name)}::JSON ->> '$')` };
+    const structure = JSON.stringify(this.#typeName(this.#type, findings)).replaceAll("'", "''");
+    return { ...findings, sql: `from_json_strict(${quoted(name)}::VARCHAR, '${structure}')` };
   }
 
   #withNumbersAsText(value: unknown, type: SqlType): unknown {
@@ -66,31 +74,29 @@ export class TypedColumn {
     });
   }
 
-  #typeName(type: SqlType, differences: string[]): string {
-    const nameOf = (inner: SqlType) => this.#typeName(inner, differences);
+  #typeName(type: SqlType, findings: Findings): string {
+    const nameOf = (inner: SqlType) => this.#typeName(inner, findings);
     if (type.kind === "ARRAY") return `${nameOf(type.item)}[]`;
     if (type.kind === "MAP") return `MAP(${nameOf(type.key)}, ${nameOf(type.value)})`;
-    if (type.kind === "DECIMAL") return this.#decimalName(type, differences);
+    if (type.kind === "DECIMAL") return this.#decimalName(type, findings);
     if (type.kind === "TIMESTAMP") return this.#timestamp;
     if (type.kind === "STRUCT") {
       const fields = type.fields.map((field) => `${quoted(field.name)} ${nameOf(field.type)}`);
       // DuckDB has no empty STRUCT.
       return fields.length > 0 ? `STRUCT(${fields.join(", ")})` : "JSON";
     }
-    if (type.kind === "BYTES") differences.push("has its nested BYTES as base64 text; decode them with from_base64");
+    if (type.kind === "BYTES")
+      findings.differences.push("has its nested BYTES as base64 text; decode them with from_base64");
     return ["BYTES", "STRING", "NULL"].includes(type.kind) ? "VARCHAR" : type.kind;
   }
 
   /** A wider type, such as the DECIMAL(48, 10) of a CDC table, is narrowed if its values allow that. */
-  #decimalName(type: TypeOf<"DECIMAL">, differences: string[]): string {
+  #decimalName(type: TypeOf<"DECIMAL">, findings: Findings): string {
     if (type.precision <= PRECISION_MAX) return formatType(type);
     const { whole, fraction } = this.#digits.get(type) ?? { whole: 0, fraction: 0 };
     if (whole + fraction <= PRECISION_MAX)
       return `DECIMAL(${PRECISION_MAX}, ${whole + type.scale <= PRECISION_MAX ? type.scale : fraction})`;
-    differences.push(
-      `is rounded to a DOUBLE, because its values need ${whole + fraction} digits and DuckDB's DECIMAL has ` +
-        `${PRECISION_MAX}; for exact results, query it without --duckdb`,
-    );
+    findings.obstacle = `needs ${whole + fraction} digits, but DuckDB's DECIMAL has ${PRECISION_MAX}`;
     return "DOUBLE";
   }
 }
