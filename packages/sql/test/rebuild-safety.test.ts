@@ -223,6 +223,38 @@ describe("REBUILD", { timeout: 60_000 }, () => {
     await rebuild();
   });
 
+  test.each([
+    ["COUNTS", "at_least_once"],
+    ["COPY", "exactly_once_v2"],
+  ] as const)("XB17 it is rejected while %s (%s) has a record of another transaction", async (name, guarantee) => {
+    const { client, engine } = await startResult(name, `SET 'processing.guarantee' = '${guarantee}';`);
+    const producer = new Producer(engine, { transactionalId: "billing" });
+    await producer.initTransactions();
+    const write = async (end: () => Promise<unknown>) => {
+      producer.beginTransaction();
+      await producer.produce({ topic: name, key: "z", value: "{}" });
+      await end();
+    };
+    await write(() => producer.abortTransaction());
+    await client.run(`REBUILD ${name}`);
+    await untilRebuilt(client);
+    await write(() => producer.commitTransaction());
+    await until(async () => expect((await linesOf(client, `SELECT * FROM ${name}`)).at(-1)).toBe("z null"));
+    expect(await client.failure(`REBUILD ${name}`)).toContain("another producer");
+  });
+
+  test("XB14 XB17 a table stays while it has a row that another producer wrote after the statement", async () => {
+    const { client, engine, id, lines } = await startResult("COUNTS");
+    const producer = new Producer(engine);
+    await client.run(`PAUSE ${id}; REBUILD counts`);
+    await producer.produce({ topic: "COUNTS", key: "z", value: "{}" });
+    await client.run(`RESUME ${id}`);
+    await untilProgress(client, "another producer");
+    await producer.produce({ topic: "COUNTS", key: "z", value: null });
+    await untilRebuilt(client);
+    expect(await linesOf(client, "SELECT * FROM counts")).toEqual(lines);
+  });
+
   test("XB17 the results that a query once wrote without transactions are its own", async () => {
     const { client, create, lines } = await startResult("COUNTS", "SET 'processing.guarantee' = 'at_least_once';");
     await client.run(`SET 'processing.guarantee' = 'exactly_once_v2'; CREATE OR REPLACE ${create}; REBUILD counts`);

@@ -9,11 +9,9 @@ import { sourcesOf, topicsOfPlan } from "../planner/sources.ts";
 import { maySeeQuery, requireAccess, requireOwnership } from "../server/authorization.ts";
 import { creatorOf } from "../server/caller.ts";
 import { ownerOf, requireQuery, visibleId } from "../server/prepare-control.ts";
-import { usesTransactions } from "../server/properties.ts";
-import { propertiesOf } from "../server/query-defaults.ts";
 import { type Draft, findSource, type StatementContext } from "../server/statement-context.ts";
 import { shapeOfTopic } from "../server/topics.ts";
-import { findForeignRecord } from "./foreign-records.ts";
+import { foreignRecordObstacle, hasOnlyTransactionalResults } from "./foreign-records.ts";
 import { changeEventObstacle, lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
 import { sourceTopicIdsOf } from "./offsets.ts";
 import { replan } from "./replan.ts";
@@ -153,19 +151,15 @@ async function checkHistory(
 
 /** XB17. Returns a warning if the query's own results cannot be told from the records of others. */
 async function checkOtherProducers({ definition }: StoredQuery, at: Position, context: StatementContext) {
-  const { sink } = definition.plan;
-  const { topic } = sink;
+  const { topic } = definition.plan.sink;
   if (context.plannedTopics.has(topic)) return [];
-  const isExactlyOnce = usesTransactions(propertiesOf(definition, context.sharedProperties));
-  if (!isExactlyOnce || context.state.lastResults.get(topic)?.areTransactional !== true)
-    return [`Topic ${topic} has results of an at-least-once query, so any records of other producers are deleted too.`];
-  const found = await findForeignRecord(context.host.engine, sink);
-  if (found === null) return [];
-  throw new SqlError(
-    `topic ${topic} has records of INSERT or another producer (${found}), which a rebuild would delete; delete ` +
-      `${sink.kind === "TABLE" ? "their keys" : "the topic's records"} first, or create a query with another name`,
-    at,
-  );
+  const obstacle = await foreignRecordObstacle(definition, context);
+  if (obstacle !== null) throw new SqlError(obstacle, at);
+  if (hasOnlyTransactionalResults(definition, context)) return [];
+  return [
+    `Topic ${topic} has results of an at-least-once query, so any records that other producers wrote outside ` +
+      "transactions are deleted too.",
+  ];
 }
 
 function warningsOf(

@@ -12,6 +12,7 @@ import type { Draft } from "../server/statement-context.ts";
 import { counted } from "../topology/notices.ts";
 import { layoutKeySerde } from "../topology/source-rows.ts";
 import { ObsoleteRows } from "../views/obsolete-rows.ts";
+import { foreignRecordObstacle } from "./foreign-records.ts";
 import { lostHistory, recreatedTopic, USE_REMAINING_RECORDS } from "./history.ts";
 import { committedOffsets, inputsOf, offsetsOf, offsetsOfAll, rebuiltFrom, topicIdOf } from "./offsets.ts";
 import { consumersOf, rewriteObstacle, timestampObstacle } from "./result-topic.ts";
@@ -78,7 +79,9 @@ async function checkBeforeStart(admin: Admin, context: StepContext): Promise<voi
         `${loss}, so the rebuild would lose results; to keep them, run TERMINATE ${id}; ${USE_REMAINING_RECORDS}`,
       );
   }
-  const obstacle = await rewriteObstacle(plan.sink, { admin, host }, NO_GROUP_NAMES);
+  const obstacle =
+    (await rewriteObstacle(plan.sink, { admin, host }, NO_GROUP_NAMES)) ??
+    (await foreignRecordObstacle(query.definition, context.contextOf(), context.signal));
   if (obstacle !== null) throw new Error(obstacle);
 }
 
