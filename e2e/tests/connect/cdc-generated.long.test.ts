@@ -11,6 +11,7 @@ import { GeneratedDatabase, SCHEMA } from "../../references/comparisons/cdc/gene
 import {
   HARMLESS,
   MIGRATIONS,
+  REWRITES,
   SOLE_MIGRATIONS,
   type Template,
   republished,
@@ -50,6 +51,8 @@ class Run {
 
   async round(templates: readonly Template[], isHarmless: boolean): Promise<void> {
     const [database, copy] = [this.#database, this.#copy];
+    // VACUUM FULL is known to be harmless only by rows that an earlier check has seen (CP11).
+    if (isHarmless) await database.write().then(() => this.followAdvice());
     const [isStopped, reads] = [database.pick([true, false]), copy.reads];
     database.history.push(`-- the task ${isStopped ? "is stopped" : "runs"}`);
     if (isStopped) await copy.stop();
@@ -170,7 +173,8 @@ for (const major of POSTGRES_VERSIONS)
           const kind = database.pick(["harmless", "harmless", "sole", "any", "any", "any", "any", "any"]);
           const pool = kind === "harmless" ? HARMLESS : [...MIGRATIONS, ...MIGRATIONS, ...HARMLESS];
           const templates = Array.from({ length: database.pick([1, 3, 6]) }, () => database.pick(pool));
-          await run.round(kind === "sole" ? [database.pick(SOLE_MIGRATIONS)] : templates, kind === "harmless");
+          const hidden = [database.pick(SOLE_MIGRATIONS), database.pick(REWRITES)];
+          await run.round(kind === "sole" ? hidden : templates, kind === "harmless");
         }
       } catch (error) {
         (error as Error).message += `\n${JSON.stringify(copy.settings)}\n${database.history.join("\n")}`;

@@ -1,6 +1,5 @@
 /** Catalogs and ledgers for tests of the CDC source's consistency rules. */
 import { describe } from "../src/postgres/consistency/description.ts";
-import type { Contents } from "../src/postgres/consistency/differences.ts";
 import { LedgerKeeper } from "../src/postgres/consistency/ledger-keeper.ts";
 import { LedgerStore } from "../src/postgres/consistency/ledger-store.ts";
 import {
@@ -52,7 +51,6 @@ export const member = (oid: number, changed: Partial<MemberFacts> = {}): MemberF
   kind: "r",
   isLogged: true,
   file: oid,
-  placement: "0/2",
   isEmpty: false,
   attachment: null,
   isBornAttached: false,
@@ -97,7 +95,7 @@ export const observed = (facts: CatalogFacts, lists = [""]) => ({ facts, descrip
 export const ledgerOf = (...tables: readonly TableFacts[]) => newLedger(observed(catalog(tables)));
 
 export interface Circumstances {
-  readonly contents?: Contents;
+  readonly intact?: ReadonlySet<number>;
   readonly sightings?: readonly Sighting[];
   readonly policy?: Partial<Policy>;
   readonly lists?: string[];
@@ -105,9 +103,7 @@ export interface Circumstances {
 
 export function compared(ledger: Ledger, now: TableFacts | CatalogFacts, more: Circumstances = {}): Ledger {
   const facts = "tables" in now ? now : catalog([now]);
-  const members = facts.tables.flatMap((one) => one.members);
-  const contents = new Map(members.map(({ oid }) => [oid, more.contents ?? "written"]));
-  const observation = { ...observed(facts, more.lists), contents, lsn: "0/10" };
+  const observation = { ...observed(facts, more.lists), intact: more.intact ?? new Set<number>(), lsn: "0/10" };
   return afterObservation({ ...ledger, sightings: more.sightings ?? [] }, observation, { ...POLICY, ...more.policy });
 }
 

@@ -187,11 +187,18 @@ export const MIGRATIONS: readonly Template[] = [
   ({ table }) => `ALTER TABLE ${table} DISABLE ROW LEVEL SECURITY`,
 ];
 
-/** Only the table's storage shows these, so a second rewrite before the next check would hide them (CP11). */
+/** Only the table's storage shows these, so a truncate of the whole table would hide them (CP11). */
 export const SOLE_MIGRATIONS: readonly Template[] = [
   ({ table, writes }) => [`ALTER TABLE ${table} SET UNLOGGED`, writes, `ALTER TABLE ${table} SET LOGGED`],
   ({ partition, writes }) => [`ALTER TABLE ${partition} SET UNLOGGED`, writes, `ALTER TABLE ${partition} SET LOGGED`],
   ({ partition }) => `TRUNCATE ${partition}`,
+];
+
+/** These must not hide them. */
+export const REWRITES: readonly Template[] = [
+  ({ table }) => `VACUUM FULL ${table}`,
+  ({ partitioned }) => `VACUUM FULL ${partitioned}`,
+  ({ partitioned, n }) => `ALTER TABLE ${partitioned} ADD c${n} serial`,
 ];
 
 export const republished = (table: string, selection: string): string =>

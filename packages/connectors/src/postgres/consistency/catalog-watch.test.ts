@@ -53,8 +53,8 @@ test.each<[Settings, string, string]>([
     ["ALTER TABLE $t DROP note", ""],
     ["VACUUM FULL $t", ""],
     ["ALTER TABLE $t ADD n int DEFAULT 1", outdated],
-    ["ALTER TABLE $t ADD n float DEFAULT random()", outdated],
-    ["ALTER TABLE $t ALTER note TYPE text USING 'new'", outdated],
+    ["ALTER TABLE $t ADD n float DEFAULT random()", diverged],
+    ["ALTER TABLE $t ALTER note TYPE text USING 'new'", diverged],
     ["ALTER TABLE $t ALTER id TYPE bigint", diverged],
     ["ALTER TABLE $t SET UNLOGGED; ALTER TABLE $t SET LOGGED", diverged],
     ["TRUNCATE $t", diverged],
@@ -66,21 +66,42 @@ test.each<[Settings, string, string]>([
   expect(outcomes()).toEqual(cases.map(([, outcome]) => outcome));
 });
 
-test("only new storage is probed, and storage that cannot be read counts as moved (CP11)", async () => {
+test.each([
+  [["TRUNCATE p1", "VACUUM FULL p"], "truncate read"],
+  [["TRUNCATE p1", "INSERT INTO p VALUES (1)", "VACUUM FULL p"], "truncate read"],
+  [["TRUNCATE p1", "INSERT INTO p VALUES (1)", "ALTER TABLE p ADD n float DEFAULT random()"], "truncate read"],
+  [["ALTER TABLE p1 SET UNLOGGED", "DELETE FROM p", "ALTER TABLE p1 SET LOGGED"], "truncate read"],
+  [
+    ["ALTER TABLE p2 SET UNLOGGED", "INSERT INTO p2 VALUES (2)", "ALTER TABLE p2 SET LOGGED", "VACUUM FULL p"],
+    "truncate read",
+  ],
+  [["INSERT INTO p VALUES (2)", "VACUUM FULL p1", "VACUUM FULL p1"], ""],
+])("a rewrite hides no earlier change: %j (CP11)", async (statements, expected) => {
+  await db.run(PARTITIONED);
+  const { compare, outcomes } = await watching();
+  await db.run(...statements);
+  await compare();
+  expect(outcomes()).toEqual([expected]);
+});
+
+test("a rewrite of a table that the publication names needs no truncate (CP11)", async () => {
+  await db.run(tables("t"));
+  const { compare, outcomes } = await watching();
+  await db.run("ALTER TABLE t ADD n float DEFAULT random()");
+  await compare();
+  expect(outcomes()).toEqual(["read"]);
+});
+
+test("only new storage is probed, and storage that cannot be read is not known to be intact (CP11)", async () => {
   await db.run(
     PARTITIONED,
-    tables("t"),
-    "GRANT SELECT ON t TO reader; CREATE PUBLICATION dbz_publication FOR ALL TABLES",
+    tables("t", "same"),
+    "GRANT SELECT ON t, same TO reader; CREATE PUBLICATION dbz_publication FOR ALL TABLES",
   );
   const { next, keeper } = await watching({ ...READER, ...EARLIER });
-  await db.run("TRUNCATE p1, t", tables("later"));
+  await db.run("VACUUM FULL p1, t", tables("later"));
   await next(0n);
-  expect(keeper.pending!.contents).toEqual(
-    new Map([
-      [await db.oidOf("p1"), "moved"],
-      [await db.oidOf("t"), "truncated"],
-    ]),
-  );
+  expect(keeper.pending!.intact).toEqual(new Set([await db.oidOf("t")]));
 });
 
 test("a new table is published, and read once the stream has reached the check (CP13 CP22 CP23)", async () => {

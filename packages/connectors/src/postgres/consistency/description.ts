@@ -12,7 +12,6 @@ export interface DescribedMember {
   readonly attachment: string | null;
   /** 0: it has no storage. */
   readonly file: number;
-  readonly placement: string;
   readonly isEmpty: boolean;
 }
 
@@ -25,8 +24,6 @@ export interface DescribedTable {
   readonly columns: readonly DescribedColumn[];
   /** The highest column number, including dropped and unsent columns. */
   readonly columnCount: number;
-  /** A checksum of the versions of dropped and unsent columns. */
-  readonly otherColumns: string;
   readonly members: readonly DescribedMember[];
   /** The reasons for which it is published. */
   readonly reasons: readonly string[];
@@ -90,12 +87,10 @@ function describeTable(table: SentTable, rules: CaptureRules): DescribedTable {
       sent.has(name) ? [[number, name!, type, version] as const] : [],
     ),
     columnCount: table.columns.length,
-    otherColumns: checksum(table.columns.filter(({ name }) => !sent.has(name)).map(({ version }) => version)),
-    members: table.members.map(({ oid, attachment, file, placement, isEmpty }) => ({
+    members: table.members.map(({ oid, attachment, file, isEmpty }) => ({
       oid,
       attachment: oid === table.oid ? null : attachment,
       file,
-      placement,
       isEmpty,
     })),
     reasons: table.entry.reasons,

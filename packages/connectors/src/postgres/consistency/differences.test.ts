@@ -23,7 +23,7 @@ import {
 } from "../../../test/cdc-facts.ts";
 import type { MemberFacts, TableFacts } from "../database/catalog-facts.ts";
 import type { SentTable } from "./description.ts";
-import { type Comparison, type Contents, differencesOf } from "./differences.ts";
+import { type Comparison, differencesOf } from "./differences.ts";
 import { newLedger } from "./ledger.ts";
 
 test.each<[string, TableFacts, string, Circumstances?]>([
@@ -44,7 +44,7 @@ test.each<[string, TableFacts, string, Circumstances?]>([
     "SET STATISTICS and VACUUM FULL (CP8)",
     rewritten({ columns: [ID, column(2, "note", VARCHAR, "2")] }),
     "",
-    { contents: "original" },
+    { intact: new Set([100]) },
   ],
   ["a truncate that is skipped (CP10)", rewritten(), "empty", sighting({ kind: "truncate" })],
   [
@@ -53,7 +53,7 @@ test.each<[string, TableFacts, string, Circumstances?]>([
     "",
     { ...sighting({ kind: "truncate" }), policy: { sendsTruncates: true } },
   ],
-  ["VACUUM FULL (CP11)", rewritten({ entry: { isListed: false } }), "", { contents: "moved" }],
+  ["VACUUM FULL (CP11)", rewritten({ entry: { isListed: false } }), "", { intact: new Set([100]) }],
   ["an unexplained rewrite (CP11)", rewritten({ entry: { isListed: false } }), "empty"],
   ["a name for a while (CP12)", table(), "empty", sighting({ kind: "table", table: "other.t", oid: 100 })],
   ["a column name for a while (CP12)", table(), "send", sighting({ kind: "column", name: "brief" })],
@@ -87,7 +87,7 @@ test.each<[string, MemberFacts[], string, Circumstances?]>([
   ["detached, if removed rows are not reported", [], "", { policy: { reportsRemovedRows: false } }],
   ["detached and attached again", [{ ...FIRST, attachment: "2" }], "empty"],
   ["created, written and dropped", [FIRST], "empty", sighting({ kind: "partition", oid: 102 })],
-  ["truncated", [{ ...FIRST, file: 201, isEmpty: true }], "empty", { contents: "truncated" }],
+  ["truncated", [{ ...FIRST, file: 201, isEmpty: true }], "empty"],
 ])("a partition is %s (CP10)", (_, partitions, expected, circumstances) => {
   expect(outcome(compared(ledgerOf(partitioned(FIRST)), partitioned(...partitions), circumstances))).toBe(expected);
 });
@@ -99,7 +99,7 @@ function effects(before: TableFacts, now: TableFacts, more: Partial<Comparison> 
     retiredColumns: [],
     typesBefore: new Map(),
     typesNow: new Map(),
-    contents: new Map(),
+    intact: new Set<number>(),
     sightings: [],
   };
   const tables = { before: described(before), now: described(now), facts: now as SentTable };
@@ -117,7 +117,6 @@ type Case = [name: string, before: TableFacts, now: TableFacts, effects: string,
 const T = table();
 const stored = (changed: Partial<MemberFacts>, more: Changes = {}) =>
   table({ members: [member(100, changed)], ...more });
-const holding = (contents: Contents, oid = 100) => ({ contents: new Map([[oid, contents]]) });
 const [UNLOGGED, FILTERED] = [stored({ isLogged: false }), table({ entry: { filter: "true" } })];
 
 test.each<Case>([
@@ -154,33 +153,31 @@ test.each<[string, MemberFacts[], MemberFacts[], string, Partial<Comparison>?]>(
   ["a partitioned one is attached again", [BRANCH, EMPTY], [{ ...BRANCH, attachment: "2" }], "surplus outdated"],
   ["a partitioned one is attached with its own", [], [BRANCH, BORN], "outdated"],
   ["a foreign one is detached", [{ ...BRANCH, kind: "f" }], [], "diverged"],
-  ["one is truncated", [FIRST], [{ ...FIRST, file: 9 }], "surplus", holding("truncated", 101)],
+  ["one is truncated", [FIRST], [{ ...FIRST, file: 9, isEmpty: true }], "surplus"],
 ])("partitions: %s (CP10)", (_, before, now, expected, more = {}) => {
   expect(effects(partitioned(...before), partitioned(...now), more)).toBe(expected);
 });
 
-test.each<[Contents, string, string]>([
-  ["original", "", ""],
-  ["moved", "", ""],
-  ["vacuumed", "", ""],
-  ["written", "diverged", "diverged"],
-  ["refilled", "diverged", ""],
-  ["truncated", "surplus", ""],
-])("new storage that is %s has the effect %j, or %j if the table was empty (CP11)", (contents, ...expected) => {
-  const unseen = { ...holding(contents), publishesTruncates: false };
-  expect([T, stored({ isEmpty: true })].map((before) => effects(before, rewritten(), unseen))).toEqual(expected);
-  expect([
-    effects(T, T, unseen),
-    effects(T, rewritten(), holding(contents)),
-    effects(T, rewritten(), { ...unseen, ...sighting({ kind: "truncate" }) }),
-    effects(T, stored({ file: 200, placement: "9/2" }), unseen),
-  ]).toEqual(["", "", "", ""]);
-});
+test.each([
+  ["has rows", false, "surplus outdated", "surplus outdated"],
+  ["is empty", true, "surplus", ""],
+])(
+  "new storage that %s is harmless only with an old row, or if the stream shows all (CP11)",
+  (_, isEmpty, ...expected) => {
+    const [now, unseen] = [stored({ file: 200, isEmpty }), { publishesTruncates: false }];
+    expect([T, stored({ isEmpty: true })].map((before) => effects(before, now, unseen))).toEqual(expected);
+    expect([
+      effects(T, T, unseen),
+      effects(T, now),
+      effects(T, now, { ...unseen, ...sighting({ kind: "truncate" }) }),
+      effects(T, now, { ...unseen, intact: new Set([100]) }),
+    ]).toEqual(["", "", "", ""]);
+  },
+);
 
 const ALTERED = { columns: [ID, { ...NOTE, version: "2" }] };
 const ADDED = { columns: [ID, NOTE, column(3, "mood", MOOD)] };
 const [MOODY, HIDDEN] = [table(ADDED), { entry: { columns: ["id"] } }];
-const UNEXPLAINED = { ...holding("written"), ...sighting({ kind: "column", name: "id" }), publishesTruncates: false };
 const LABELS = new Map([[MOOD, ["1=calm"]]]);
 const sent = (name: string) => ({ ...sighting({ kind: "column", name }), typesNow: LABELS });
 const split = (changed: Changes, ...partitions: MemberFacts[]) =>
@@ -190,18 +187,25 @@ const [TWO, MOVED] = [partitioned(FIRST, EMPTY), { ...FIRST, file: 9 }];
 test.each<Case>([
   ["retyped from text", T, table({ columns: [ID, column(2, "note")] }), "outdated"],
   ["retyped to text in the key", T, table({ columns: [column(1, "id", TEXT), NOTE] }), "diverged"],
-  ["unaltered in a rewrite", T, rewritten(), "diverged", UNEXPLAINED],
-  ["rewritten", T, rewritten(ALTERED), "outdated", UNEXPLAINED],
-  ["rewritten but not sent", table(HIDDEN), rewritten({ ...HIDDEN, ...ALTERED }), "", UNEXPLAINED],
+  ["unaltered in a rewrite", T, rewritten(), ""],
+  ["rewritten", T, rewritten(ALTERED), "outdated"],
+  [
+    "rewritten while a truncate may be hidden",
+    T,
+    rewritten(ALTERED),
+    "surplus outdated outdated",
+    { publishesTruncates: false },
+  ],
+  ["rewritten but not sent", table(HIDDEN), rewritten({ ...HIDDEN, ...ALTERED }), ""],
   ["rewritten without rows", T, stored({ file: 200, isEmpty: true }, ALTERED), ""],
-  ["rewritten in all partitions", TWO, split(ALTERED, MOVED, { ...EMPTY, file: 8 }), "outdated"],
-  ["altered while one partition is refilled", TWO, split(ALTERED, MOVED, EMPTY), "diverged", holding("written", 101)],
+  ["rewritten in all partitions", TWO, split(ALTERED, MOVED, { ...EMPTY, file: 8 }), "surplus outdated outdated"],
+  ["altered while one partition is refilled", TWO, split(ALTERED, MOVED, EMPTY), "surplus outdated"],
   ["sent for the first time", table(HIDDEN), T, "outdated"],
   ["added while another is dropped", T, table({ columns: [ID, column(2, null), column(3, "more")] }), ""],
   ["added after an unknown one", T, table({ columns: [ID, NOTE, column(3, null), column(4, "more")] }), "outdated"],
   ["added with values", TWO, split(ADDED, { ...FIRST, filled: ["mood"] }, EMPTY), "outdated"],
   ["added without rows", T, stored({ filled: ["mood"], isEmpty: true }, ADDED), ""],
-  ["added while one partition is rewritten", TWO, split(ADDED, MOVED, EMPTY), "outdated"],
+  ["added while one partition is rewritten", TWO, split(ADDED, MOVED, EMPTY), "outdated", { intact: new Set([101]) }],
   ["added with the first partition", partitioned(), split(ADDED, BORN), "outdated"],
   ["added with a new type and not sent", T, MOODY, "", sent("note")],
   ["added with a new type before any change", T, MOODY, "", { typesNow: LABELS }],

@@ -16,19 +16,6 @@ export interface Difference {
   readonly changesKey?: boolean;
 }
 
-/**
- * What new storage holds. ALTER TABLE writes every row as its own, while VACUUM FULL and CLUSTER retain each row's
- * transaction.
- *
- * - `original`: a row from before the earlier description.
- * - `moved`: a row that is older than the storage, or the rows cannot be read.
- * - `written`: only rows that are no older than the storage.
- * - `refilled`: only rows that are newer than the storage, which has statistics.
- * - `truncated`: no rows, and no statistics.
- * - `vacuumed`: no rows.
- */
-export type Contents = "original" | "moved" | "written" | "refilled" | "truncated" | "vacuumed";
-
 export interface Comparison {
   readonly before: DescribedTable;
   readonly now: DescribedTable;
@@ -37,8 +24,8 @@ export interface Comparison {
   readonly retiredColumns: readonly string[];
   readonly typesBefore: ReadonlyMap<number, readonly string[]>;
   readonly typesNow: ReadonlyMap<number, readonly string[]>;
-  /** By member, for those whose file has changed. */
-  readonly contents: ReadonlyMap<number, Contents>;
+  /** The members whose new storage has a row from before the earlier description. */
+  readonly intact: ReadonlySet<number>;
   /** Under the table's name or with its oid. */
   readonly sightings: readonly Sighting[];
   readonly publishesTruncates: boolean;
@@ -109,8 +96,10 @@ function hadRows({ sightings }: Comparison, { oid, isEmpty }: DescribedMember): 
   return !isEmpty || sightings.some((one) => one.kind === "partition" && one.oid === oid);
 }
 
+type StoredMember = readonly [old: DescribedMember, current: DescribedMember];
+
 /** The members that were described before and have storage, each with its earlier description. */
-function storedMembers({ before, now }: Comparison): (readonly [old: DescribedMember, current: DescribedMember])[] {
+function storedMembers({ before, now }: Comparison): StoredMember[] {
   const earlier = new Map(before.members.map((member) => [member.oid, member]));
   return now.members.flatMap((member) => {
     const old = earlier.get(member.oid);
@@ -118,30 +107,30 @@ function storedMembers({ before, now }: Comparison): (readonly [old: DescribedMe
   });
 }
 
-/** Whether ALTER TABLE can have computed new values for the rows. It rewrites every partition. */
-function mayBeRewritten(comparison: Comparison): boolean {
-  const members = storedMembers(comparison);
-  const isNew = ([old, { oid, file }]: (typeof members)[number]) =>
-    old.file !== file && comparison.contents.get(oid) !== "original";
-  return members.every(isNew) && comparison.now.members.some(({ isEmpty }) => !isEmpty);
+function hasNewRows({ intact }: Comparison, [old, { oid, file }]: StoredMember): boolean {
+  return old.file !== file && !intact.has(oid);
 }
 
+/** Whether ALTER TABLE can have computed new values for the rows. It rewrites every partition. */
+function mayBeRewritten(comparison: Comparison): boolean {
+  const hasRows = comparison.now.members.some(({ isEmpty }) => !isEmpty);
+  return hasRows && storedMembers(comparison).every((member) => hasNewRows(comparison, member));
+}
+
+/**
+ * A rewrite erases the traces of earlier ones, so a changed column does not show that nothing else happened. Only a row
+ * that outlasted them all does: a truncate removes it, and SET UNLOGGED writes it again.
+ */
 function* storageDifferences(comparison: Comparison): Generator<Difference> {
-  const { before, now, facts, contents, sightings, publishesTruncates } = comparison;
+  const { facts, sightings, publishesTruncates } = comparison;
   // Such a table cannot be made unlogged, and its truncation is in the stream.
   if (facts.entry.isListed && facts.members[0]!.kind === "r" && publishesTruncates) return;
   if (sightings.some(({ kind }) => kind === "truncate")) return;
-  const hasSameColumns =
-    before.otherColumns === now.otherColumns && JSON.stringify(before.columns) === JSON.stringify(now.columns);
-  const isExplained = !hasSameColumns && mayBeRewritten(comparison);
-  for (const [old, { oid, file, placement }] of storedMembers(comparison)) {
-    if (old.file === file || old.placement !== placement) continue;
-    if (contents.get(oid) === "truncated" && hadRows(comparison, old))
-      yield { effect: "surplus", reason: "it or a partition was truncated without a change event" };
-    const isNew = contents.get(oid) === "written" || (contents.get(oid) === "refilled" && !old.isEmpty);
-    if (isNew && !isExplained)
-      yield diverged("it or a partition was truncated without a change event, or was unlogged");
-  }
+  const replaced = storedMembers(comparison).filter((member) => hasNewRows(comparison, member));
+  const hasRows = replaced.some(([, { isEmpty }]) => !isEmpty);
+  const reason = "it or a partition was rewritten, or truncated without a change event";
+  if (hasRows || replaced.some(([old]) => hadRows(comparison, old))) yield { effect: "surplus", reason };
+  if (hasRows) yield { effect: "outdated", reason };
 }
 
 function* columnDifferences(comparison: Comparison): Generator<Difference> {

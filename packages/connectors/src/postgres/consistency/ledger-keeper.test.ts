@@ -26,7 +26,7 @@ const COLUMNS = ["id int4", "note text"];
 const OFFSET = { sourcePartition: {}, sourceOffset: { lsn: "0/1" } };
 const observationOf = (one: TableFacts, lists?: string[]) => ({
   ...observed(catalog([table({ oid: 1, name: "a", key: [] }), one]), lists),
-  contents: new Map(),
+  intact: new Set<number>(),
   lsn: "0/20",
 });
 

@@ -2,7 +2,7 @@
 import type { CatalogFacts } from "../database/catalog-facts.ts";
 import { qualifiedName } from "../records/capture-rules.ts";
 import type { DescribedTable, Description, SentTable } from "./description.ts";
-import { type Contents, type Difference, differencesOf } from "./differences.ts";
+import { type Difference, differencesOf } from "./differences.ts";
 import type { ReadCut } from "./read-cut.ts";
 import { type Sighting, isSameList } from "./sightings.ts";
 
@@ -48,7 +48,7 @@ export interface Ledger extends Omit<Description, "tables"> {
 export interface Observation {
   readonly facts: CatalogFacts;
   readonly description: Description;
-  readonly contents: ReadonlyMap<number, Contents>;
+  readonly intact: ReadonlySet<number>;
   /** Every change that the description reflects is before this position. */
   readonly lsn: string;
 }
@@ -184,7 +184,7 @@ export function withAnswers(ledger: Ledger, policy: Policy): Ledger {
 
 /** Call it once the stream has reached the observation. */
 export function afterObservation(ledger: Ledger, observation: Observation, policy: Policy): Ledger {
-  const { facts, description, contents, lsn } = observation;
+  const { facts, description, intact, lsn } = observation;
   const { tables, ...rest } = description;
   const factsOf = new Map(facts.tables.map((table) => [table.oid, table as SentTable]));
   const earlier = new Map(ledger.entries.map((entry) => [entry.table.name, entry]));
@@ -193,7 +193,7 @@ export function afterObservation(ledger: Ledger, observation: Observation, polic
   const common = {
     typesBefore: new Map(ledger.types),
     typesNow: new Map(description.types),
-    contents,
+    intact,
     publishesTruncates: facts.publication.operations.includes("t"),
     sendsTruncates: policy.sendsTruncates,
   };

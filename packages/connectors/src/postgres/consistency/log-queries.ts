@@ -2,7 +2,6 @@
 import type { Client } from "pg";
 import type { MemberFacts } from "../database/catalog-facts.ts";
 import { INSUFFICIENT_PRIVILEGE, codeOf, sqlName } from "../database/connection.ts";
-import type { Contents } from "./differences.ts";
 import { type ReadCut, readCut } from "./read-cut.ts";
 
 const PROBED_ROWS_MAX = 10_000;
@@ -40,30 +39,19 @@ export async function logEnd(client: Client): Promise<string> {
 }
 
 /**
- * Call it in a transaction. `horizon`: that of the earlier description. Whatever replaced the storage also wrote the
- * catalog rows of the table and its indexes, so the oldest of them is not older than the storage. The age of a frozen
- * row can wrap around and be negative.
+ * Whether it is known to have a row that was written before `horizon`. VACUUM FULL and CLUSTER retain each row's
+ * transaction. The age of a frozen row can wrap around and be negative.
  */
-export async function contentsOf(client: Client, member: MemberFacts, horizon: string): Promise<Contents> {
-  await client.query("SAVEPOINT probe");
+export async function hasRowBefore(client: Client, member: MemberFacts, horizon: string): Promise<boolean> {
   try {
-    const { rows } = await client.query<{ contents: Contents }>(
-      `SELECT CASE WHEN newest < 0 OR oldest > age($2::xid) THEN 'original'
-                   WHEN oldest > storage THEN 'moved'
-                   WHEN oldest < storage AND reltuples >= 0 THEN 'refilled'
-                   WHEN oldest IS NOT NULL THEN 'written'
-                   WHEN reltuples < 0 THEN 'truncated' ELSE 'vacuumed' END AS contents
-         FROM (SELECT min(age) AS newest, max(age) AS oldest
-                 FROM (SELECT age(xmin) FROM ONLY ${sqlName(member)} LIMIT ${PROBED_ROWS_MAX}) sample) ages,
-              (SELECT max(age(xmin)) AS storage FROM pg_class
-                WHERE oid = ANY ($1::oid || ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid = $1))) created,
-              pg_class WHERE oid = $1`,
-      [member.oid, horizon],
+    const { rowCount } = await client.query(
+      `SELECT FROM (SELECT age(xmin) FROM ONLY ${sqlName(member)} LIMIT ${PROBED_ROWS_MAX}) sample
+        WHERE age < 0 OR age > age($1::xid) LIMIT 1`,
+      [horizon],
     );
-    return rows[0]?.contents ?? "moved";
+    return rowCount === 1;
   } catch (error) {
     if (codeOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
-    await client.query("ROLLBACK TO probe");
-    return "moved";
+    return false;
   }
 }

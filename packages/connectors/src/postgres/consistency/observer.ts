@@ -7,9 +7,8 @@ import { readFacts } from "../database/read-facts.ts";
 import type { CaptureRules } from "../records/capture-rules.ts";
 import { tableLists } from "../settings.ts";
 import { describe, sentTables } from "./description.ts";
-import type { Contents } from "./differences.ts";
 import type { Ledger, Observation } from "./ledger.ts";
-import { contentsOf, logEnd } from "./log-queries.ts";
+import { hasRowBefore, logEnd } from "./log-queries.ts";
 
 export type Described = Pick<Observation, "facts" | "description">;
 
@@ -64,27 +63,25 @@ export class Observer {
     return true;
   }
 
-  /** Finds the position in the log at which the description applied, and what new storage holds. */
+  /** Finds the position in the log at which the description applied, and the new storage that has old rows. */
   async locate(first: Described, ledger: Ledger): Promise<Observation> {
     let described = first;
     for (let attempt = 1; ; attempt += 1) {
-      const contents = await this.#contents(described.facts, ledger);
-      const observation = { ...described, contents, lsn: await logEnd(this.#client) };
+      const intact = await this.#intactMembers(described.facts, ledger);
+      const observation = { ...described, intact, lsn: await logEnd(this.#client) };
       if (attempt === ATTEMPTS_MAX) return observation;
       described = await this.describe();
       if (JSON.stringify(described.description) === JSON.stringify(observation.description)) return observation;
     }
   }
 
-  async #contents(facts: CatalogFacts, { entries, horizon }: Ledger): Promise<Map<number, Contents>> {
+  async #intactMembers(facts: CatalogFacts, { entries, horizon }: Ledger): Promise<Set<number>> {
     const files = new Map(entries.flatMap(({ table }) => table.members.map(({ oid, file }) => [oid, file])));
-    const contents = new Map<number, Contents>();
+    const intact = new Set<number>();
     for (const member of sentTables(facts, this.#rules).flatMap(({ members }) => members)) {
       if ((files.get(member.oid) ?? member.file) === member.file) continue;
-      await this.#client.query("BEGIN READ ONLY");
-      contents.set(member.oid, await contentsOf(this.#client, member, horizon));
-      await this.#client.query("COMMIT");
+      if (await hasRowBefore(this.#client, member, horizon)) intact.add(member.oid);
     }
-    return contents;
+    return intact;
   }
 }

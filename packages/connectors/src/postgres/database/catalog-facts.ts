@@ -21,8 +21,6 @@ export interface MemberFacts extends TableName {
   readonly isLogged: boolean;
   /** Changes whenever the rows are written to new storage. */
   readonly file: number;
-  /** The tablespace and the access method. */
-  readonly placement: string;
   readonly isEmpty: boolean;
   /** The version of its link to the parent; null: it is not a partition. */
   readonly attachment: string | null;

@@ -65,7 +65,7 @@ const indexColumns = (condition: string) =>
 const MEMBERS = `
   SELECT json_build_object(
            'oid', c.oid::int8, 'isLogged', relpersistence = 'p', 'file', relfilenode::int8,
-           'placement', reltablespace || '/' || relam, 'isEmpty', coalesce(pg_relation_size(c.oid) = 0, false),
+           'isEmpty', coalesce(pg_relation_size(c.oid) = 0, false),
            'isBornAttached', relispartition AND EXISTS (
              SELECT FROM pg_attribute a WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
                 AND a.xmin = created.xmin AND a.cmin = created.cmin),
