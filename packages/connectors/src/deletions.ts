@@ -34,11 +34,11 @@ export class Deletions {
     this.#choices = choices;
   }
 
-  /** Takes all records of a `put`. */
-  observe(records: readonly SinkRecord[]): void {
+  /** Takes all records of a `put`, and their `partitionRuns` if the caller has those. */
+  observe(records: readonly SinkRecord[], runs?: readonly (readonly SinkRecord[])[]): void {
     if (this.#behavior !== null) return;
     const arrivedMs = performance.now();
-    for (const run of partitionRuns(records)) {
+    for (const run of runs ?? partitionRuns(records)) {
       const id = idOf(run[0]!.original);
       let before = this.#last.get(id)?.record;
       for (const record of run) {

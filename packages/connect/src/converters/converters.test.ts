@@ -92,6 +92,16 @@ test("CN52 a key that is not UTF-8 stays bytes, and such a value is rejected", a
   expect(() => create("String").toConnect("t", bytes)).toThrow("is not valid UTF-8");
 });
 
+test("CN52 text that a sink takes as bytes is still checked, and other encodings are still decoded", () => {
+  const read = (bytes: Buffer, encoding: string) =>
+    named("String")
+      .create(new Map([["converter.encoding", encoding]]), "value", { keepsUtf8: true })
+      .toConnect("t", bytes);
+  expect(read(Buffer.from("\ufeffé"), "UTF-8")).toMatchObject({ value: Buffer.from("\ufeffé") });
+  expect(() => read(Buffer.from([0xe9]), "UTF-8")).toThrow("is not valid UTF-8");
+  expect(read(Buffer.from([0xc3, 0xa9]), "ISO-8859-1")).toMatchObject({ value: "Ã©" });
+});
+
 test.each(["007", "1.10", "1e3", "-0", '"quoted"', "2024-03-15", "12345678901234567890"])(
   "CN53 the header %s is written as it was read",
   async (given) => {

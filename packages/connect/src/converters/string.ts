@@ -72,7 +72,7 @@ export const stringConverter: ConverterPlugin = {
   aliases: ["StringConverter", "String"],
   version: "1.0",
   doc: "Text, by default in UTF-8. Bytes are written unchanged; structs, maps and arrays as JSON.",
-  create(settings, of) {
+  create(settings, of, options) {
     const name = settings.get("converter.encoding")?.trim() ?? "UTF-8";
     const encoding = ENCODINGS.get(name.toUpperCase().replaceAll(/[-_]/g, ""));
     if (encoding === undefined)
@@ -80,9 +80,11 @@ export const stringConverter: ConverterPlugin = {
         `converter.encoding=${name} is not supported; use UTF-8, ISO-8859-1, US-ASCII, UTF-16, UTF-16BE or UTF-16LE`,
       );
     const forms = converterForms(settings, of);
+    const keepsBytes = options?.keepsUtf8 === true && encoding === UTF_8;
     return {
       toConnect(topic, bytes) {
         if (bytes === null) return { schema: STRING, value: null };
+        if (keepsBytes && (of !== "value" || isUtf8(bytes))) return { schema: BYTES, value: bytes };
         const text = encoding.decode(bytes);
         if (text !== null) return { schema: STRING, value: text };
         // This is the default key converter, and many sinks never use the key.

@@ -94,6 +94,11 @@ export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends
 
 export interface SinkConnector<Defs extends SettingDefs = SettingDefs> extends ConnectorBase<Defs> {
   readonly type: "sink";
+  /**
+   * Whether the task writes a key or value the same way if it gets UTF-8 bytes instead of a string. Without transforms,
+   * StringConverter then checks such text, but does not decode it.
+   */
+  takesTextAsBytes?(config: ConfigOf<Defs>): boolean;
   task(config: ConfigOf<Defs>, own: TaskConfig): SinkTask;
 }
 

@@ -24,6 +24,13 @@ export interface ConverterPlugin {
   readonly aliases?: readonly string[];
   readonly version: string;
   readonly doc: string;
-  /** Creates a converter. `settings` are those with its prefix, such as `value.converter.`, with the prefix removed. */
-  create(settings: ReadonlyMap<string, string>, of: "key" | "value" | "header"): Converter;
+  /**
+   * Creates a converter. `settings` are those with its prefix, such as `value.converter.`, with the prefix removed.
+   * With `keepsUtf8`, it may return the bytes of UTF-8 text instead of a string.
+   */
+  create(
+    settings: ReadonlyMap<string, string>,
+    of: "key" | "value" | "header",
+    options?: { readonly keepsUtf8: boolean },
+  ): Converter;
 }

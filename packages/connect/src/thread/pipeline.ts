@@ -27,6 +27,10 @@ interface Named<Part> {
   readonly part: Part;
 }
 
+interface ConnectorNeeds extends Pick<SourceConnector, "schemaHeader" | "afterTransforms"> {
+  readonly takesTextAsBytes?: boolean;
+}
+
 const NOTHING: SchemaAndValue = { schema: null, value: null };
 /** A `put` that is waiting for its target continues after at most so many records were converted ahead. */
 const AHEAD_STEP = 64;
@@ -34,11 +38,12 @@ const AHEAD_STEP = 64;
 export async function openPipeline(
   config: PipelineConfig,
   thread: TaskThread,
-  { schemaHeader, afterTransforms }: Pick<SourceConnector, "schemaHeader" | "afterTransforms"> = {},
+  { schemaHeader, afterTransforms, takesTextAsBytes = false }: ConnectorNeeds = {},
 ): Promise<Pipeline> {
   const open = async ({ plugin, settings }: PluginUse, of: "key" | "value" | "header") => {
     const found = await findPlugin(plugin, "converter");
-    return { name: found.name, part: found.create(settings, of) };
+    const keepsUtf8 = takesTextAsBytes && of !== "header" && config.transforms.length === 0;
+    return { name: found.name, part: found.create(settings, of, { keepsUtf8 }) };
   };
   const converters = {
     key: await open(config.key, "key"),

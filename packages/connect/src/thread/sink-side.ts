@@ -38,7 +38,9 @@ export class SinkSide {
   static async start(thread: TaskThread, start: TaskStart): Promise<SinkSide> {
     const plugin = await findPlugin(start.plugin, "sink");
     const config = taskSettings(plugin.config, start.settings);
-    const pipeline = await openPipeline(start.pipeline, thread);
+    const pipeline = await openPipeline(start.pipeline, thread, {
+      takesTextAsBytes: plugin.takesTextAsBytes?.(config) === true,
+    });
     /** A retried call may report the same record again. */
     const reported = new WeakSet<SinkRecord>();
     const report = async (record: SinkRecord, error: Error) => {

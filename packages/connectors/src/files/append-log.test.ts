@@ -61,6 +61,21 @@ test.each([1, 2, 3])("each record is one line despite crashes within appends, wi
   ]);
 });
 
+test.each(["cut", "mixed"])("an entry that a crash has left %s gives way to the previous one", async (damage) => {
+  const sink = await startSink(fileSink, { file });
+  for (const value of ["a long first line", "a1", "a2"]) await sink.put([{ topicId: "a", value: { value } }]);
+  await sink.stop();
+  truncateSync(file, statSync(file).size - "a2\n".length);
+  const hidden = readdirSync(directory).filter((name) => name !== "out");
+  const newest = hidden.map((name) => join(directory, name)).find((path) => readFileSync(path).includes("\na2\n"))!;
+  const stored = readFileSync(newest);
+  const at = stored.indexOf("\na2\n");
+  writeFileSync(newest, damage === "cut" ? stored.subarray(0, at - 5) : stored.fill("x", at + 1, at + 2));
+  await run([0, 1, 2, 3], "commit");
+  expect(lines()).toEqual(["a long first line", "a1", "a2", "a3"]);
+  expect(readdirSync(directory)).toEqual(["out"]);
+});
+
 test("a commit leaves only the file, and offsets that are reset are written again", async () => {
   await run([0, 1], "commit");
   expect(readdirSync(directory)).toEqual(["out"]);

@@ -11,6 +11,8 @@ export class AppendedFile {
   #version = "";
   /** Started by each append, so that the disk works while the next records are converted. */
   #syncing: Promise<void> = Promise.resolve();
+  /** Whether the open file may have bytes that no sync covers. */
+  #isDirty = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -27,7 +29,8 @@ export class AppendedFile {
     const { ino, size, ctimeNs } = await this.#handle.stat({ bigint: true });
     const isOther = ino !== this.#inode || `${size} ${ctimeNs}` !== this.#version;
     this.#inode = ino;
-    if (size === 0n) return { isEmpty: true, isOther };
+    this.#isDirty ||= isOther;
+    if (size === 0n || !isOther) return { isEmpty: size === 0n, isOther };
     const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(1), 0, 1, Number(size) - 1);
     // The next record must start on a new line.
     if (bytesRead === 1 && buffer[0] !== LF) await this.#handle.appendFile("\n");
@@ -41,6 +44,7 @@ export class AppendedFile {
   }
 
   async append(data: Uint8Array): Promise<void> {
+    this.#isDirty = true;
     await this.#handle!.appendFile(data);
     const stats = await this.#handle!.stat({ bigint: true });
     this.#version = `${stats.size} ${stats.ctimeNs}`;
@@ -50,11 +54,17 @@ export class AppendedFile {
   }
 
   async sync(): Promise<void> {
-    const earlier = this.#syncing;
+    const [earlier, isDirty] = [this.#syncing, this.#isDirty];
     this.#syncing = Promise.resolve();
-    // Linux reports a failed write to only one sync.
-    await earlier;
-    await this.#handle?.datasync();
+    this.#isDirty = false;
+    try {
+      // Linux reports a failed write to only one sync.
+      await earlier;
+      if (isDirty) await this.#handle?.datasync();
+    } catch (error) {
+      this.#isDirty = true;
+      throw error;
+    }
   }
 
   async close(): Promise<void> {

@@ -14,6 +14,7 @@ import { withoutMark } from "@vitrine/formats/files";
 import { Deletions, NULL_VALUES_SETTING, rejectTruncate } from "../deletions.ts";
 import { exactValue } from "../exact-bytes.ts";
 import { FORM_SETTINGS, type FormConfig, formsOf, sinkJson } from "../value-forms.ts";
+import { partitionRuns } from "../partition-runs.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { AppendLog } from "./append-log.ts";
 import { AppendedFile } from "./appended-file.ts";
@@ -43,6 +44,9 @@ class FileSinkTask implements SinkTask {
   #context: SinkContext | null = null;
   /** The columns of the open CSV file, or null if they must be read again. */
   #header: readonly string[] | null = null;
+  /** Its first `#sizeBytes` are the lines of the current `put`. It is reused, because new memory causes page faults. */
+  #lines = Buffer.alloc(0);
+  #sizeBytes = 0;
 
   constructor(config: FileSinkConfig) {
     this.#config = config;
@@ -62,28 +66,31 @@ class FileSinkTask implements SinkTask {
   }
 
   async put(given: readonly SinkRecord[]): Promise<void> {
-    this.#deletions.observe(given);
-    const unwritten = await this.#onFile(() => this.#log.unwritten(given));
-    const records = unwritten.filter((record) => !this.#deletions.isOmitted(record));
-    if (records.length === 0) return;
+    const runs = partitionRuns(given);
+    this.#deletions.observe(given, runs);
+    const unwritten = await this.#onFile(() => this.#log.unwritten(runs));
+    const records = ([] as SinkRecord[]).concat(...unwritten);
+    if (records.every((record) => this.#deletions.isOmitted(record))) return;
     const { isEmpty, isOther } = await this.#onFile(() => this.#file.prepare());
     const known = isEmpty || isOther ? null : this.#header;
     const columns = this.#config.format === "csv" ? (known ?? (await this.#columns(isEmpty, records))) : [];
     // If the write fails, the file may have a partial header row.
     this.#header = null;
-    const lines: (string | Uint8Array)[] = [];
-    if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#separator));
+    this.#sizeBytes = 0;
+    if (isEmpty && columns.length > 0) this.#add(headerRow(columns, this.#separator));
     for (const record of records) {
+      if (this.#deletions.isOmitted(record)) continue;
       try {
         // Without a key, a null value deletes nothing.
         if (record.key.value !== null) this.#deletions.check(record);
         else if (record.value.value === null) rejectTruncate(record);
-        lines.push(this.#line(record.value, columns));
+        this.#add(this.#line(record.value, columns));
       } catch (error) {
         await this.#context!.report(record, error as Error);
       }
     }
-    if (lines.length > 0) await this.#onFile(() => this.#log.append(this.#file, unwritten, joined(lines)));
+    const bytes = this.#lines.subarray(0, this.#sizeBytes);
+    if (bytes.length > 0) await this.#onFile(() => this.#log.append(this.#file, unwritten, bytes));
     this.#header = columns;
   }
 
@@ -126,6 +133,17 @@ class FileSinkTask implements SinkTask {
     }
   }
 
+  /** Each line is encoded by itself: one character beyond Latin-1 would double the size of a joined string. */
+  #add(line: string | Uint8Array): void {
+    const at = this.#sizeBytes;
+    // A UTF-16 unit takes at most 3 bytes.
+    const endMax = at + line.length * (typeof line === "string" ? 3 : 1) + 1;
+    if (endMax > this.#lines.length) this.#lines = Buffer.concat([this.#lines], at + endMax);
+    if (typeof line !== "string") this.#lines.set(line, at);
+    this.#sizeBytes += typeof line === "string" ? this.#lines.write(line, at) : line.length;
+    this.#lines[this.#sizeBytes++] = LINE_FEED;
+  }
+
   async #onFile<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
@@ -134,20 +152,6 @@ class FileSinkTask implements SinkTask {
       throw isTransient(error) ? new RetriableError(message) : new Error(message);
     }
   }
-}
-
-/** Each line is encoded by itself: one character beyond Latin-1 would double the size of a joined string. */
-function joined(lines: readonly (string | Uint8Array)[]): Uint8Array {
-  // A UTF-16 unit takes at most 3 bytes. Memory that is not written costs nothing, unlike a pass that counts the bytes.
-  const sizeMax = lines.reduce((sum, line) => sum + line.length * (typeof line === "string" ? 3 : 1) + 1, 0);
-  const bytes = Buffer.allocUnsafe(sizeMax);
-  let size = 0;
-  for (const line of lines) {
-    if (typeof line !== "string") bytes.set(line, size);
-    size += typeof line === "string" ? bytes.write(line, size) : line.length;
-    bytes[size++] = LINE_FEED;
-  }
-  return bytes.subarray(0, size);
 }
 
 export const fileSink = defineSink({
@@ -181,6 +185,7 @@ export const fileSink = defineSink({
     },
     ...FORM_SETTINGS,
   },
+  takesTextAsBytes: ({ format }) => format === "lines",
   // One task only, because the writes of several would interleave.
   plan: () => [{}],
   task: (config) => new FileSinkTask(config),
