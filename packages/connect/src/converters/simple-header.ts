@@ -12,6 +12,7 @@ const BOOLEAN: Schema = { type: "boolean" };
 const BYTES: Schema = { type: "bytes" };
 const FLOAT: Schema = { type: "float64" };
 const INTEGERS: readonly Schema[] = [{ type: "int8" }, { type: "int16" }, { type: "int32" }, { type: "int64" }];
+const CACHED_TEXTS_MAX = 16;
 
 export const simpleHeaderConverter: ConverterPlugin = {
   type: "converter",
@@ -24,7 +25,7 @@ export const simpleHeaderConverter: ConverterPlugin = {
 
 function simpleHeaders(forms: ValueForms): Converter {
   // Most headers have the same text in each record, such as the types of a table's columns.
-  let last: { readonly text: string; readonly bytes: Uint8Array } | null = null;
+  const encoded = new Map<string, Uint8Array>();
   return {
     toConnect(_topic, bytes) {
       if (bytes === null) return { schema: null, value: null };
@@ -36,8 +37,10 @@ function simpleHeaders(forms: ValueForms): Converter {
       // Kafka has its own text for these.
       const name = data.schema?.name;
       const text = name === DATE || name === TIME || name === TIMESTAMP ? valueText(data) : valueText(data, forms);
-      if (text === last?.text) return last.bytes;
-      if (text.isWellFormed()) return (last = { text, bytes: Buffer.from(text) }).bytes;
+      const known = encoded.get(text);
+      if (known !== undefined) return known;
+      if (encoded.size === CACHED_TEXTS_MAX) encoded.clear();
+      if (text.isWellFormed()) return encoded.getOrInsert(text, Buffer.from(text));
       throw new Error(`a header for ${topic} has an unpaired surrogate, which UTF-8 cannot encode; use JsonConverter`);
     },
   };

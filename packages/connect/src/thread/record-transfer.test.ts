@@ -24,3 +24,15 @@ test("records survive a transfer, including headers and empty or null fields", (
   expect(decodeTransferred(moved)).toEqual(records);
   expect(encoded.bytes).toHaveLength(0);
 });
+
+test("repeated headers are transferred once, and still count in the size", () => {
+  const [one, other] = [
+    { key: "a", value: bytes("12") },
+    { key: "b", value: bytes("345") },
+  ];
+  const lists = [[one], [one], [], [one], [{ ...one, key: "b" }], [one, other], [one, other], [other, one]];
+  const records = lists.map((headers): RawRecord => ({ ...record, headers }));
+  const encoded = encodeForTransfer(records);
+  expect(decodeTransferred(encoded)).toEqual(records);
+  expect([encoded.bytes.length, encoded.sizeBytes]).toEqual([14, 23]);
+});

@@ -30,9 +30,12 @@ export interface EncodedRecords {
   readonly topics: readonly string[];
   /** Each record's key, value and header values, concatenated. */
   readonly bytes: Uint8Array;
+  /** Their size if repeated headers were included. */
+  readonly sizeBytes: number;
   /**
    * Per record: topic, partition, offset, timestamp, sizes of key and value (-1: none) and number of headers, and then
-   * the key and size of each header. Topics and header keys are indexes into their lists.
+   * the key and size of each header. Topics and header keys are indexes into their lists. Instead of the number of
+   * headers, `REPEATED` stands for those of the previous record.
    */
   readonly numbers: Float64Array;
   /** Distinct header keys. */
@@ -41,6 +44,8 @@ export interface EncodedRecords {
 
 /** Room for a batch that is a little larger than expected. */
 const SPARE_FACTOR = 1.25;
+/** The records of a table have the same headers, which would be most of the objects that the receiver allocates. */
+const REPEATED = -1;
 const NONE: readonly RawHeader[] = [];
 
 /** Copies each record as it is added, while it is still in the processor's cache, so nothing of it has to be kept. */
@@ -51,16 +56,25 @@ export class RecordEncoder {
   #bytes: Uint8Array;
   #sizeBytes = 0;
   #count = 0;
+  #headers = NONE;
+  #repeatedBytes = 0;
 
   constructor(expectedBytes = 0) {
-    this.#bytes = new Uint8Array(Math.ceil(expectedBytes * SPARE_FACTOR));
+    this.#bytes = unfilled(Math.ceil(expectedBytes * SPARE_FACTOR));
   }
 
   add({ topic, partition, offset, timestampMs, key, value, headers }: RawRecord): void {
     const numbers = this.#numbers;
     numbers.push(indexIn(this.#topics, topic), partition ?? -1, offset, timestampMs);
-    numbers.push(this.#put(key), this.#put(value), headers.length);
-    for (const header of headers) numbers.push(indexIn(this.#headerKeys, header.key), this.#put(header.value));
+    numbers.push(this.#put(key), this.#put(value));
+    if (headers.length > 0 && areSame(headers, this.#headers)) {
+      numbers.push(REPEATED);
+      for (const header of headers) this.#repeatedBytes += header.value?.length ?? 0;
+    } else {
+      numbers.push(headers.length);
+      for (const header of headers) numbers.push(indexIn(this.#headerKeys, header.key), this.#put(header.value));
+      if (headers.length > 0) this.#headers = headers;
+    }
     this.#count++;
   }
 
@@ -69,6 +83,7 @@ export class RecordEncoder {
       count: this.#count,
       topics: [...this.#topics.keys()],
       bytes: this.#bytes.subarray(0, this.#sizeBytes),
+      sizeBytes: this.#sizeBytes + this.#repeatedBytes,
       numbers: new Float64Array(this.#numbers),
       headerKeys: [...this.#headerKeys.keys()],
     };
@@ -80,7 +95,7 @@ export class RecordEncoder {
     const at = this.#sizeBytes;
     this.#sizeBytes += length;
     if (this.#sizeBytes > this.#bytes.length) {
-      const larger = new Uint8Array(2 * at + length);
+      const larger = unfilled(2 * at + length);
       larger.set(this.#bytes);
       this.#bytes = larger;
     }
@@ -94,6 +109,13 @@ export function encodeForTransfer(records: readonly RawRecord[], expectedBytes =
   for (const record of records) encoder.add(record);
   return encoder.finish();
 }
+
+/** Not from Node's pool, whose memory cannot be transferred. */
+const unfilled = (sizeBytes: number) => new Uint8Array(Buffer.allocUnsafeSlow(sizeBytes).buffer);
+
+const areSame = (one: readonly RawHeader[], other: readonly RawHeader[]) =>
+  one.length === other.length &&
+  one.every(({ key, value }, at) => key === other[at]!.key && value === other[at]!.value);
 
 const indexIn = (names: Map<string, number>, name: string) => names.get(name) ?? names.getOrInsert(name, names.size);
 
@@ -111,11 +133,13 @@ export function decodeTransferred({ count, topics, bytes, numbers, headerKeys }:
     at += size;
     return new Uint8Array(buffer, at - size, size);
   };
+  let previous = NONE;
   const takeHeaders = (length: number): readonly RawHeader[] => {
     if (length === 0) return NONE;
+    if (length === REPEATED) return previous;
     const headers: RawHeader[] = [];
     while (headers.length < length) headers.push({ key: headerKeys[numbers[next++]!]!, value: take(numbers[next++]!) });
-    return headers;
+    return (previous = headers);
   };
   const records: RawRecord[] = [];
   for (let index = 0; index < count; index++) {

@@ -52,11 +52,10 @@ function fitsFields(
   value: Readonly<Record<string, ConnectValue>>,
   keepsNull: boolean,
 ): boolean {
-  const members = Object.values(value);
   let at = 0;
   for (const name in value) {
-    const wanted = fields[at];
-    if (wanted?.field !== name || !fitsSchema(wanted.schema, members[at++], keepsNull)) return false;
+    const wanted = fields[at++];
+    if (wanted?.field !== name || !fitsSchema(wanted.schema, value[name], keepsNull)) return false;
   }
   return at === fields.length;
 }

@@ -43,7 +43,7 @@ class SourceLoop {
   /** Resolves when a write takes the waiting batches, or the task has failed. */
   #taken = Promise.withResolvers<void>();
   #isWriting = false;
-  /** When the last write began. */
+  /** When the last write of records began. A checkpoint delays nothing. */
   #writtenMs = Number.NEGATIVE_INFINITY;
   #writing: Promise<void> = Promise.resolve();
   #flushedMs = performance.now();
@@ -148,7 +148,7 @@ class SourceLoop {
   /** Blocks only while the queue is full. Batches that arrive during a write share the next one. */
   async #take(batch: SourceBatch): Promise<void> {
     this.#waiting.push(batch);
-    this.#waitingBytes += batch.encoded.bytes.length;
+    this.#waitingBytes += batch.encoded.sizeBytes;
     if (!this.#isWriting) this.#writing = this.#writeAll();
     if (this.#isFull) await this.#taken.promise;
   }
@@ -159,8 +159,8 @@ class SourceLoop {
     try {
       while (this.#waiting.length > 0 && this.#failure === null) {
         if (!this.#isFull) await sleep(this.#writtenMs + LINGER_MS - performance.now(), this.#runtime.stopping);
-        this.#writtenMs = performance.now();
         const batches = this.#waiting;
+        if (batches.some(({ read }) => read > 0)) this.#writtenMs = performance.now();
         this.#waiting = [];
         this.#waitingBytes = 0;
         this.#taken.resolve();
