@@ -51,6 +51,7 @@ test("CN31 a failed offset write is retried while the task continues", async () 
       transactions: null,
       topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: () => undefined,
+      takeIdleThread: () => null,
       deadLetter: () => Promise.resolve(),
       log: () => undefined,
     },

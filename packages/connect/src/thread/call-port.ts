@@ -56,15 +56,20 @@ export class Moved<Value> {
 
 export class CallPort<Theirs extends Calls> {
   readonly #port: MessagePort | Worker;
-  readonly #handlers: ReadonlyMap<string, (...args: never[]) => unknown>;
+  #handlers: ReadonlyMap<string, (...args: never[]) => unknown> = new Map();
   readonly #open = new Map<number, PromiseWithResolvers<unknown>>();
   #calls = 0;
   #ended: Error | null = null;
 
   constructor(port: MessagePort | Worker, ours: Calls) {
     this.#port = port;
-    this.#handlers = new Map(Object.entries(ours));
+    this.handle(ours);
     port.on("message", (message: Message) => void this.#onMessage(message));
+  }
+
+  /** Replaces the handlers of the other thread's calls. */
+  handle(ours: Calls): void {
+    this.#handlers = new Map(Object.entries(ours));
   }
 
   /** Rejects with the handler's error, or with the exit reason if the other thread has ended. */

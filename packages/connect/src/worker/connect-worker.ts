@@ -153,6 +153,8 @@ export class ConnectWorker {
         const redacted = { ...failure, message: redact(failure.message), stack: redact(failure.stack) };
         return writeDeadLetter({ engine, producer: this.#producer }, { ...letter, failure: redacted });
       },
+      // A third-party plugin may have left a timer or a connection there, whose error would fail another's task.
+      takeIdleThread: (module) => (config["plugin.path"].length === 0 ? this.inspector.release(module) : null),
       log,
     };
   }

@@ -35,6 +35,7 @@ export class PluginInspector {
       const late = new Promise<never>((_resolve, reject) => {
         timer = setTimeout(() => {
           reject(new Error(`the connector did not respond within ${CALL_TIMEOUT_MS / 1_000} s`));
+          if (this.#thread === thread) this.#thread = null;
           void thread.end();
         }, CALL_TIMEOUT_MS);
       });
@@ -45,9 +46,23 @@ export class PluginInspector {
     }
   }
 
+  /**
+   * Gives the thread to a task if it is idle. Starting a thread and loading the task's module take longer than all the
+   * rest of a task's start. The replacement does both in the background, for the next request.
+   */
+  release(module: string | null): PluginThread | null {
+    const thread = this.#thread;
+    if (thread === null || this.#pendingCount > 0) return null;
+    this.#thread = null;
+    if (module !== null) this.call("describe", [module]).catch(() => undefined);
+    return thread;
+  }
+
   async close(): Promise<void> {
     clearTimeout(this.#idle);
-    await this.#thread?.end();
+    const thread = this.#thread;
+    this.#thread = null;
+    await thread?.end();
   }
 
   #open(): PluginThread {

@@ -30,6 +30,8 @@ export interface TaskHost {
   /** Records an active topic of the connector. */
   readonly sawTopic: (connector: string, topic: string, task: number) => void;
   readonly deadLetter: (of: DeadLetter) => Promise<void>;
+  /** A thread that has probably loaded this plugin module, and that nothing else uses from now on. */
+  readonly takeIdleThread: (module: string | null) => PluginThread | null;
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
 }
 

@@ -3,9 +3,9 @@ import type { TargetState } from "../cluster/connector-table.ts";
 import type { Progress, UnitStatus } from "../cluster/status-table.ts";
 import { objectOf } from "@vitrine/core";
 import { sleep } from "@vitrine/kafka-client";
-import { isRetriable } from "../thread/call-port.ts";
+import { type Calls, isRetriable } from "../thread/call-port.ts";
 import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts";
-import type { Counts } from "../thread/thread-calls.ts";
+import type { Counts, WorkerCalls } from "../thread/thread-calls.ts";
 import { runSink } from "./sink-loop.ts";
 import { runSource } from "./source-loop.ts";
 import { TaskRestart } from "./task-restart.ts";
@@ -66,9 +66,9 @@ export function startTask(
     return promise;
   };
   let thread: PluginThread | null = null;
-  /** Runs the task in a new thread until it stops or fails. */
+  /** Runs the task in a thread of its own until it stops or fails. */
   const runOnce = async () => {
-    thread = openPluginThread(`task ${label}`, {
+    const ours: WorkerCalls = {
       offsets: host.offsets,
       allOffsets: host.allOffsets,
       log(level, message) {
@@ -97,7 +97,10 @@ export function startTask(
         type === "source"
           ? Promise.resolve()
           : host.deadLetter({ connector, task, config: framework.sink, record, failure }),
-    });
+    };
+    thread = host.takeIdleThread(spec.plugin.module);
+    thread?.calls.handle(ours as unknown as Calls);
+    thread ??= openPluginThread(`task ${label}`, ours);
     const runtime: TaskRuntime = {
       host,
       spec,
