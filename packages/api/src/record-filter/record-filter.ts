@@ -23,7 +23,11 @@ import {
   unknownOperator,
 } from "./filter-tokens.ts";
 
-export type RecordFilter = (record: FilteredRecord) => boolean;
+export interface RecordFilter {
+  (record: FilteredRecord): boolean;
+  /** A search text, in lower case, that every matching record contains. */
+  readonly requiredText?: string | undefined;
+}
 
 export const FILTER_CHARS_MAX = 2_000;
 const DEPTH_MAX = 50;
@@ -74,7 +78,9 @@ class FilterParser {
   #parseAnd(): RecordFilter {
     const terms = [this.#parseTerm()];
     while (this.#error === null && (this.#takeLogic("and") || this.#beginsTerm())) terms.push(this.#parseTerm());
-    return terms.length === 1 ? terms[0]! : (record) => terms.every((term) => term(record));
+    if (terms.length === 1) return terms[0]!;
+    const { requiredText } = terms.find((term) => term.requiredText !== undefined) ?? {};
+    return Object.assign((record: FilteredRecord) => terms.every((term) => term(record)), { requiredText });
   }
 
   #beginsTerm(): boolean {
@@ -103,7 +109,7 @@ class FilterParser {
       if (!token.isQuoted) this.#checkText(token);
       const text = token.text.toLowerCase();
       const isAscii = /^\p{ASCII}*$/u.test(text);
-      return (record) => record.contains(text, isAscii);
+      return Object.assign((record: FilteredRecord) => record.contains(text, isAscii), { requiredText: text });
     }
     return this.#comparison(token, comparison);
   }

@@ -9,6 +9,7 @@ import type { PartitionFailure } from "./key-ranges.ts";
 import { RecordTexts } from "./record-texts.ts";
 import type { SearchPlan } from "./search-plan.ts";
 import { type OffsetRange, RANGES_PER_STEP, SearchWindow } from "./search-window.ts";
+import { textScreenOf } from "./text-screen.ts";
 import { heldBytesOf } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -61,10 +62,12 @@ export class ScanReader {
   scannedBytes = 0;
   readonly #engine: Engine;
   readonly #plan: SearchPlan;
+  readonly #screen: ReturnType<typeof textScreenOf>;
 
   constructor(engine: Engine, plan: SearchPlan) {
     this.#engine = engine;
     this.#plan = plan;
+    this.#screen = plan.isLatestByKey ? null : textScreenOf(plan.matches.requiredText ?? "");
   }
 
   /** Has the leaders select the records in the key ranges. Returns the scans of this step; open ones need a fetch. */
@@ -215,7 +218,9 @@ export class ScanReader {
 
   #collect(scan: Scan, records: readonly LogRecord[]): void {
     const isNewest = this.#plan.order === "newest";
-    for (const record of records) {
+    const lacksText = this.#screen?.(records);
+    for (let at = 0; at < records.length; at++) {
+      const record = records[at]!;
       if (record.offset >= scan.range.until) break;
       if (!isNewest && scan.foundBytes > scan.foundBytesMax) {
         scan.cutAt = record.offset;
@@ -227,6 +232,7 @@ export class ScanReader {
         this.scannedBytes += heldBytesOf(record);
         continue;
       }
+      if (lacksText?.[at] === 1 && this.#plan.decoder?.mayDecode(record) !== true) continue;
       // The newest record per key is chosen later, in reverse offset order.
       if (!this.#plan.isLatestByKey && !this.matches(scan, record)) continue;
       scan.found.push(record);
