@@ -14,7 +14,7 @@ const FETCH_LIMITS = {
 };
 /** A scan never waits for new records. */
 const SCAN_LIMITS = { ...FETCH_LIMITS, fetchMaxWaitMs: 20 };
-const BULK_SCAN_LIMITS = { ...SCAN_LIMITS, fetchMaxBytes: 1 << 20, prefetchBytes: 4 << 20 };
+const BULK_SCAN_LIMITS = { ...SCAN_LIMITS, fetchMaxBytes: 3 << 20, prefetchBytes: 4 << 20 };
 const POLL_RECORDS_MAX = 2_000;
 const POLL_BYTES_MAX = 1 << 20;
 
