@@ -2,7 +2,6 @@
  * Reads JSON text as a value of a type (XF1 to XF4). The native parser rounds numbers and forgets their spelling, so
  * the text is parsed again, with each number's source, only if a column depends on that and the text has such a number.
  */
-import { ownValue } from "@vitrine/core";
 import { MAY_BE_ROUNDED, parseWithSource } from "@vitrine/formats/json";
 import { ValueError } from "../language/errors.ts";
 import { BIGINT, type Field, formatType, type SqlType, type TypeOf } from "../language/types.ts";
@@ -188,6 +187,8 @@ function structReader(
   return (json) => {
     if (!isObject(json)) throw mismatch(type, json);
     const row = empty.slice();
+    // They have the order of the names, and cost less than a lookup by each name.
+    const members = Object.values(json);
     let position = 0;
     for (const name in json) {
       const isKnown = position < lastNames.length && lastNames[position] === name;
@@ -201,8 +202,7 @@ function structReader(
         if (wanted === undefined) unknownField ??= name;
         else unknownColumn ??= name;
       }
-      if (match >= 0 && ((match & 1) === 1 || row[match >> 1] === undefined))
-        row[match >> 1] = ownValue(json as Record<string, unknown>, name);
+      if (match >= 0 && ((match & 1) === 1 || row[match >> 1] === undefined)) row[match >> 1] = members[position];
       position++;
     }
     let index = 0;

@@ -54,6 +54,7 @@ export class Execution {
       nullKeys: new Map(),
       windowsFromMs: new Map(),
       pending: null,
+      sliceEndMs: 0,
     };
   }
 
@@ -158,6 +159,7 @@ export class Execution {
   #runSlice(): ResultRow[] {
     const context = this.#context;
     const startedAtMs = performance.now();
+    context.sliceEndMs = startedAtMs + SLICE_MS;
     const source = (this.#rows ??= pipeline(this.plan, context)([])[Symbol.iterator]());
     const charsMax = this.chars + SLICE_CHARS_MAX;
     const rows: ResultRow[] = [];
@@ -169,7 +171,7 @@ export class Execution {
         if (rows.push({ values: next.value, key: null, isDeleted: false }) === SLICE_ROWS_MAX || this.chars >= charsMax)
           break;
       }
-    } while (!this.isDone && context.pending === null && performance.now() < startedAtMs + SLICE_MS);
+    } while (!this.isDone && context.pending === null && performance.now() < context.sliceEndMs);
     // The next slice reports a failure, but the client may never ask for one.
     context.pending?.catch(() => {});
     this.#busyMs += performance.now() - startedAtMs;

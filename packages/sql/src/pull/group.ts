@@ -23,7 +23,8 @@ interface Group {
   stateBytes: number;
 }
 
-export function groupOperator({ positions, calls, types }: StepOf<"group">, { scratch, onProblem }: Context): Operator {
+export function groupOperator({ positions, calls, types }: StepOf<"group">, context: Context): Operator {
+  const { scratch, onProblem } = context;
   const aggregator = new Aggregator(calls, onProblem);
   const keyTypes = positions.map((position) => types[position]!);
   const storedKeyOf = rowKeyFor(keyTypes);
@@ -93,7 +94,8 @@ export function groupOperator({ positions, calls, types }: StepOf<"group">, { sc
             hold(-heldBytes);
           }
         }
-        yield null;
+        // A null passes through all later operators, which costs more than reading the clock.
+        if (row === null || performance.now() >= context.sliceEndMs) yield null;
       }
       if (added === 0 && positions.length === 0) yield finish([], aggregator.initial());
       else if (disk === null) for (const { values, state } of groups.values()) yield finish(values, state);

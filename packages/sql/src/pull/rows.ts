@@ -17,7 +17,7 @@ import type { Scratch } from "./scratch.ts";
 
 /**
  * An operator yields null for work that produced no row, and passes on each null of its input at once, so that the
- * query can be paused anywhere (XV8).
+ * query can be paused anywhere (XV8). It need not yield for its own work before the slice has ended.
  */
 export type Rows = Iterable<Row | null>;
 
@@ -69,6 +69,8 @@ export interface Context extends Inputs {
   readonly windowsFromMs: Map<TableInput, number>;
   /** The query does not continue until it has settled. */
   pending: Promise<unknown> | null;
+  /** By `performance.now()`. */
+  sliceEndMs: number;
 }
 
 /** The `await` of operators. */
