@@ -153,6 +153,8 @@ export interface SharePartitionStatus {
   /** Failed records that have not been written to the dead-letter topic yet. */
   readonly archiving: number;
   readonly oldestWaitingOffset: number | null;
+  /** The exclusive end of the deliverable records, and whether aborted ones are skipped. A 0.6.0 broker omits it. */
+  readonly deliverable?: { readonly endOffset: number; readonly readsCommitted: boolean };
   readonly totals: ShareTotals;
   /** The last failed attempt under this leader, for a principal that may read the topic. */
   readonly lastError?: { readonly offset: number; readonly time_ms: number; readonly reason: string } | undefined;

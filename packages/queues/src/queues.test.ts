@@ -345,6 +345,27 @@ test("QD4, QD7: a job whose record is gone needs a copy, and a dead letter of an
   });
 });
 
+test("QU18: markers and aborted records are no waiting jobs", async () => {
+  const { queues, engine, admin } = await start("native", seededDraws(11));
+  await queues.put(admin, "new", { topic: "orders", from: "latest" });
+  const producer = new Producer(engine, { transactionalId: "jobs" });
+  await producer.initTransactions();
+  const write = async (end: "commit" | "abort") => {
+    producer.beginTransaction();
+    await producer.produce({ topic: "orders", partition: 0, key: null, value: end });
+    await (end === "commit" ? producer.commitTransaction() : producer.abortTransaction());
+  };
+  const untilCounts = (counts: object) =>
+    vi.waitFor(async () => expect(await queues.describe("new")).toMatchObject(counts), UNTIL);
+  await write("abort");
+  await write("commit");
+  await untilCounts({ waiting: 4 });
+  expect(await queues.receive("new", optionsFor("worker-a", 1))).toHaveLength(1);
+  await write("abort");
+  await vi.waitFor(async () => expect(await queues.openJobs("new", "waiting", 10)).toHaveLength(3), UNTIL);
+  expect(await queues.describe("new")).toMatchObject({ waiting: 0, in_flight: 1, lag: 1, oldest_age_ms: 0 });
+});
+
 test.each(["native", "kafka"] as const)(
   "QW4 SP25: only confirmed reserved jobs use an attempt (%s)",
   async (backend) => {

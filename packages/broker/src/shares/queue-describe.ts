@@ -78,7 +78,8 @@ export function queueDescribe(
     const lastError = access?.allows("READ", "TOPIC", topic) === false ? undefined : status.lastError;
     const progress = tag.withProgress && listedLeft > 0 ? share!.machine?.progress() : undefined;
     listedLeft -= progress?.completed.length ?? 0;
-    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, workers, lastError, progress })];
+    const deliverable = { endOffset: share!.endOffset, readsCommitted: share!.readsCommitted };
+    row.unknownTags = [jsonTag(QUEUE_TAG, { ...status, deliverable, workers, lastError, progress })];
     return row;
   };
 

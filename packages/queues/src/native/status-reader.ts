@@ -33,22 +33,27 @@ type Statuses = ReadonlyMap<string, SharePartitionStatus>;
 
 export class StatusReader {
   readonly #engine: Engine;
-  readonly #times: CommittedTimes;
+  readonly #times: Readonly<Record<"committed" | "uncommitted", CommittedTimes>>;
   readonly #batcher = new Batcher<Query, Statuses>(QUEUES_PER_REQUEST, (queries) => this.#send(queries));
 
   constructor(engine: Engine) {
     this.#engine = engine;
-    this.#times = new CommittedTimes(engine);
+    this.#times = { committed: new CommittedTimes(engine, "committed"), uncommitted: new CommittedTimes(engine) };
   }
 
   async partitions(target: QueueTarget): Promise<QueuePartition[]> {
     const rows = await this.#read(target, { type: "describe", list: null, listMax: 0 });
     const oldest = rows.flatMap(({ at, status }) => {
       const offset = status?.oldestWaitingOffset ?? null;
-      return offset === null ? [] : [{ ...at, offset }];
+      return offset === null ? [] : [{ ...at, offset, times: this.#timesOf(status!) }];
     });
-    if (oldest.length > 0) await waitAtMost(TIMESTAMPS_MS, this.#times.read(oldest));
-    return rows.map(({ at, status }) => ({
+    const reads = Array.from(
+      Map.groupBy(oldest, ({ times }) => times),
+      ([times, queries]) => times.read(queries),
+    );
+    if (reads.length > 0) await waitAtMost(TIMESTAMPS_MS, Promise.all(reads));
+    const corrected = rows.map(({ at, status }) => ({ at, status: status && this.#withoutEmptyOffsets(at, status) }));
+    return corrected.map(({ at, status }) => ({
       topic: at.topic,
       partition: at.partition,
       start_offset: status && status.startOffset >= 0 ? status.startOffset : null,
@@ -97,13 +102,24 @@ export class StatusReader {
     return rows;
   }
 
-  #ageMs(at: SourcePartition, { oldestWaitingOffset: offset, waiting }: SharePartitionStatus): number | null {
+  #timesOf({ deliverable }: SharePartitionStatus): CommittedTimes {
+    return this.#times[deliverable?.readsCommitted === true ? "committed" : "uncommitted"];
+  }
+
+  /** Like a consumer group's lag, `waiting` counts offsets, but is 0 if they hold no record (QU18). */
+  #withoutEmptyOffsets(at: SourcePartition, status: SharePartitionStatus): SharePartitionStatus {
+    const { oldestWaitingOffset: offset, waiting, deliverable } = status;
+    if (offset === null) return status;
+    const end = Math.max(offset + waiting, deliverable?.endOffset ?? 0);
+    const isEmpty = this.#timesOf(status).lagOf(at, offset, { logStart: offset, end }) === 0;
+    return isEmpty ? { ...status, waiting: 0, oldestWaitingOffset: null } : status;
+  }
+
+  #ageMs(at: SourcePartition, status: SharePartitionStatus): number | null {
+    const offset = status.oldestWaitingOffset;
     if (offset === null) return 0;
-    const timestampMs = this.#times.known({ ...at, offset }) ?? null;
-    if (timestampMs !== null) return Math.max(0, Date.now() - timestampMs);
-    const end = offset + waiting;
-    const hasOnlyMarkers = this.#times.lagOf(at, offset, { logStart: offset, end }) === 0;
-    return hasOnlyMarkers ? 0 : null;
+    const timestampMs = this.#timesOf(status).known({ ...at, offset }) ?? null;
+    return timestampMs === null ? null : Math.max(0, Date.now() - timestampMs);
   }
 
   async #read(target: QueueTarget, tag: QueueDescribe) {
