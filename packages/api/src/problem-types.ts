@@ -111,7 +111,7 @@ export const PROBLEM_TYPES = {
   "job-redelivered": [409, "Job delivered again", "The job was delivered again after the lock ended."],
   "job-not-delayed": [409, "Job not delayed", "The job is already in flight or complete."],
   "job-cannot-return": [409, "Job cannot be retried", "The dead job cannot return to its queue."],
-  "job-needs-copy": [409, "Job needs a copy", "The topic no longer has the dead job's original record."],
+  "job-needs-copy": [409, "Job needs a copy", "The dead job's original record was deleted or superseded."],
   "dead-jobs-scattered": [409, "Too many dead jobs handled out of order", "The queue cannot track more gaps."],
   "redrive-in-progress": [409, "Redrive in progress", "Another redrive of the queue is in progress.", RETRIABLE],
   "redrive-not-ready": [503, "Job cannot return yet", "The job cannot return to its partition yet.", RETRIABLE],

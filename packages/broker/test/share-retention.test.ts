@@ -1,7 +1,7 @@
 /** What retention and compaction keep for a queue, on every replica and across failures. */
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { DEAD_LETTER_COPY, DEAD_LETTER_TOPIC } from "@vitrine/metadata";
-import { redriveGroup } from "@vitrine/protocol/types";
+import { ApiKey, COMPACTION_TAG, jsonTag, newDeleteRecordsRequest, redriveGroup } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { GroupClient } from "./group-client.ts";
 import { GROUP_ID, SHARE_PROPERTIES, TestQueue } from "./share-client.ts";
@@ -76,6 +76,31 @@ test("SH52 a backlog does not stop the compaction of other topics", () => {
   }
   cluster.until(() => client.logOf("other").cleanedTo === 2, "a compaction");
   expect(client.logOf("jobs").cleanedTo).toBe(0);
+});
+
+test("SH57 a follower's compaction stops at a job that was reopened just before it", () => {
+  const topicConfigs = { "cleanup.policy": "compact" };
+  const queue = new TestQueue(new SmallCluster(SHARE_PROPERTIES), { configs: QUEUE, topicConfigs });
+  const { cluster, client } = queue;
+  const follower = BROKERS.find((id) => id !== queue.leader)!;
+  const compact = (name: string) => {
+    const unknownTags = [jsonTag(COMPACTION_TAG, { id: name, start: { metadataOffset: 0, goals: [[0, null]] } })];
+    const request = newDeleteRecordsRequest({ topics: [{ name, partitions: [] }], timeoutMs: 0, unknownTags });
+    client.call(follower, ApiKey.DeleteRecords, 2, request);
+    cluster.pass(200);
+  };
+  client.createTopic("other", { replicas: BROKERS, configs: topicConfigs });
+  client.produce("other", [{ key: Buffer.from("k"), value: Buffer.from("v"), timestampMs: 1_700_000_000_000 }]);
+  queue.write([2], { key: "k" });
+  const receipts = queue.receive(2);
+  for (const receipt of receipts) queue.settle(receipt, { type: "accept" });
+  cluster.until(() => client.logOf("jobs", follower).highWatermark === 2, "the follower's high watermark");
+  // This caches the queue's offsets at the follower.
+  compact("other");
+  expect(client.logOf("other", follower).cleanedTo).toBe(1);
+  expect(queue.settle(receipts[0], { type: "reopen" })).toBe("ok");
+  compact("jobs");
+  expect(client.logOf("jobs", follower).cleanedTo).toBe(0);
 });
 
 test("SH52 a dead letter stays until it is handled, and the other records of its topic expire", () => {

@@ -4,7 +4,7 @@
  */
 import type { Acknowledgement } from "@vitrine/api";
 import { Admin, Producer } from "@vitrine/kafka-client";
-import type { Engine } from "@vitrine/kafka-client/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -28,6 +28,8 @@ interface Job {
   worker?: string;
   reason?: string;
 }
+
+const cleanupPolicy = { isCompacted: async ({ config }: TopicInfo) => config.get("cleanup.policy") === "compact" };
 
 const text = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(bytes).toString());
 const placeOf = ({ partition, offset }: { partition: number; offset: number }) => `${partition}@${offset}`;
@@ -228,7 +230,7 @@ test.each(["copy", "in place"])("QD2, QD7, QD8: each dead job returns once, by %
     await queue.checkFigures();
   }
   const target = (await queues.deadLetterTarget(mail.name))!;
-  const returning = { engine, target, inPlace: mode === "copy" ? null : await queues.jobControl() };
+  const returning = { engine, target, inPlace: mode === "copy" ? null : await queues.jobControl(), cleanupPolicy };
   const letters = await mail.checkDead();
   const [discarded, retried] = [letters[1]!, letters[4]!];
   await discardDeadJob(engine, target, discarded.at);
@@ -329,7 +331,12 @@ test("QD4, QD7: a job whose record is gone needs a copy, and a dead letter of an
     ([name, value]) => ({ key: `__dlq.errors.${name}`, value: Buffer.from(value) }),
   );
   const { offset } = await new Producer(engine).produce({ topic: "failed", key: null, value: "foreign", headers });
-  const returning = { engine, target: (await queues.deadLetterTarget(mail.name))!, inPlace: await queues.jobControl() };
+  const returning = {
+    engine,
+    target: (await queues.deadLetterTarget(mail.name))!,
+    inPlace: await queues.jobControl(),
+    cleanupPolicy,
+  };
   expect(await redriveDeadJobs(returning, 10)).toEqual({
     redriven: letters.length - 1,
     remaining: 1,
@@ -343,6 +350,37 @@ test("QD4, QD7: a job whose record is gone needs a copy, and a dead letter of an
     remaining: 0,
     skipped: [],
   });
+});
+
+test("QD12: a job that compaction may remove stays dead, also if it is superseded during the redrive", async () => {
+  const { queues, engine, admin } = await start("native", seededDraws(10));
+  await admin.ensureTopic({
+    name: "state",
+    partitions: 1,
+    replicationFactor: 1,
+    configs: { "cleanup.policy": "compact" },
+  });
+  await queues.put(admin, "state", { dead_letter_topic: "failed" });
+  const producer = new Producer(engine);
+  const write = (key: string, value: string | null) => producer.produce({ topic: "state", key, value });
+  for (const key of ["before", "never", "tombstone", "during"]) await write(key, key === "tombstone" ? null : "old");
+  const jobs = await queues.receive("state", optionsFor("worker-a", 4));
+  await queues.acknowledge(
+    "state",
+    jobs.map(({ receipt }) => ({ receipt, action: "reject" })),
+  );
+  await vi.waitFor(async () => expect(await queues.describe("state")).toMatchObject({ lag: 0, failed: 4 }), UNTIL);
+  await write("before", "new");
+  const inPlace = await queues.jobControl();
+  const reopen = inPlace.reopen.bind(inPlace);
+  const reopened = vi.spyOn(inPlace, "reopen").mockImplementation(async (queue, topicId, job) => {
+    if (job.offset === 3) await write("during", "new");
+    return reopen(queue, topicId, job);
+  });
+  const target = (await queues.deadLetterTarget("state"))!;
+  const reply = await redriveDeadJobs({ engine, target, inPlace, cleanupPolicy }, 10);
+  expect(reply).toMatchObject({ redriven: 1, remaining: 3, needs_copy: 3 });
+  expect(reopened.mock.calls.map(([, , { offset }]) => offset)).toEqual([1, 3]);
 });
 
 test("QU18: markers and aborted records are no waiting jobs", async () => {

@@ -200,7 +200,10 @@ export const RedriveReply = Type.Object({
   redriven: Type.Integer({ minimum: 0 }),
   remaining: Type.Integer({ minimum: 0 }),
   needs_copy: Type.Optional(
-    Type.Integer({ minimum: 1, description: "remaining jobs that are no longer in their topic, and need mode=copy" }),
+    Type.Integer({
+      minimum: 1,
+      description: "remaining jobs whose record was deleted or superseded; they need mode=copy",
+    }),
   ),
   skipped: Type.Array(Type.Object({ partition: PartitionSchema, offset: OffsetSchema, reason: Type.String() }), {
     description:

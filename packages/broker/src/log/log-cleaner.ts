@@ -208,13 +208,14 @@ export class LogCleaner {
     this.#dirty.survey(key, partition.log, { segmentBytes: config.segmentBytes, segmentMs }, () => this.#choose());
   }
 
-  /** `onHold` gets the reason why the log must not be compacted up to the offset, or null. */
+  /** A run passes `onHold`, which gets the reason why the log must not be compacted up to the offset, or null. */
   #findHold(partition: Partition, upTo: Offset, onHold?: (reason: string | null) => void): void {
-    this.#holds.limit(partition, upTo, (offset, reason) => {
+    const onLimit = (offset: number, reason: string) => {
       if (offset < upTo) this.#heldFrom.set(partition, offset);
       else this.#heldFrom.delete(partition);
       onHold?.(offset < upTo ? reason : null);
-    });
+    };
+    this.#holds.limit(partition, upTo, onLimit, { isFresh: onHold !== undefined });
   }
 
   /** Starts compacting the log with the highest dirty ratio among those that are due. */

@@ -74,16 +74,26 @@ export class RetentionHolds {
     this.#dependencies = dependencies;
   }
 
-  /** Calls `onLimit` once, now or later, with the offset up to `upTo` below which records may be removed. */
-  limit(partition: Partition, upTo: number, onLimit: OnLimit): void {
+  /**
+   * Calls `onLimit` once, now or later, with the offset up to `upTo` below which records may be removed. With
+   * `isFresh`, it covers every job that was redriven before this call (SH57).
+   */
+  limit(partition: Partition, upTo: number, onLimit: OnLimit, { isFresh = false } = {}): void {
     // The coordinators' own topics must be compacted even while a coordinator is unavailable.
     if (isInternalTopic(partition.topicName)) return onLimit(upTo, "");
-    this.#withNeeds(({ byTopic, unknownQueue }) => {
+    const use = ({ byTopic, unknownQueue }: Needs) => {
       const needs = byTopic.get(partition.topicId) ?? [];
       const queue = unknownQueue ?? needs.find(({ offsets }) => offsets === null)?.queue;
       if (queue !== undefined) onLimit(0, `the state of queue ${queue} is not available`);
       else this.#lowestNeeded(partition, upTo, needs, onLimit);
-    });
+    };
+    const queryAgain = () => {
+      this.#cached = null;
+      this.#withNeeds(use);
+    };
+    if (!isFresh) this.#withNeeds(use);
+    else if (this.#isQuerying) this.#waiting.add(queryAgain);
+    else queryAgain();
   }
 
   /**

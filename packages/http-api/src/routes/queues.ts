@@ -266,7 +266,8 @@ function deadLetterRoutes(app: RouteScope): void {
       const target = await services.queues.deadLetterTarget(queue);
       if (target === null) return { redriven: 0, skipped: [], remaining: 0 };
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
-      const result = await redriveDeadJobs({ engine, target, inPlace }, query.max ?? REDRIVEN_DEFAULT);
+      const { cleanupPolicy } = services;
+      const result = await redriveDeadJobs({ engine, target, inPlace, cleanupPolicy }, query.max ?? REDRIVEN_DEFAULT);
       const handled = result.redriven + result.skipped.length;
       const [before, after] = [String(result.remaining + handled), String(result.remaining)];
       if (handled > 0)
@@ -290,12 +291,12 @@ function singleJobRoutes(app: RouteScope): void {
       response,
     },
     config: { permission: onQueue("READ", "DESCRIBE_CONFIGS") },
-    async handler({ params, query, identity, engine, services: { queues } }, reply) {
+    async handler({ params, query, identity, engine, services: { queues, cleanupPolicy } }, reply) {
       const control = await queues.jobControl();
       const target =
         (await queues.deadLetterTarget(params.queue)) ?? throwProblem(unknownDeadJob(params.queue, params));
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
-      await retryDeadJob({ engine, target, inPlace: query.mode === "copy" ? null : control }, params);
+      await retryDeadJob({ engine, target, inPlace: query.mode === "copy" ? null : control, cleanupPolicy }, params);
       return reply.code(204).send();
     },
   });

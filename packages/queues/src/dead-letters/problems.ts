@@ -21,15 +21,19 @@ export function unknownDeadJob(queue: string, { partition, offset }: { partition
 export function needsCopy({ topic, partition, offset }: JobSource): Problem {
   return {
     ...needCopies(1),
-    detail: `the queue can no longer read the job at offset ${offset} of ${topic}-${partition}`,
+    detail: `the job at offset ${offset} of ${topic}-${partition} was deleted, or compaction may remove it`,
   };
 }
 
 export function needCopies(count: number): Problem {
   return httpProblem(
     "job-needs-copy",
-    `the topic no longer has the original record of ${count} dead ${count === 1 ? "job" : "jobs"}`,
-    { hint: "add ?mode=copy to append the dead letter's copy to the topic, whose other readers then receive it too" },
+    `the original record of ${count} dead ${count === 1 ? "job" : "jobs"} was deleted, or compaction may remove it`,
+    {
+      hint:
+        "add ?mode=copy to append the dead letter's copy to the topic; " +
+        "its other readers then receive it too, and it replaces a newer value of its key",
+    },
   );
 }
 

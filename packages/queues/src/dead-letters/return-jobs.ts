@@ -1,8 +1,17 @@
 /** The two ways in which dead jobs return to their queue: as copies (QD2), or in place (QD7). */
-import { type Problem, problemOf } from "@vitrine/api";
+import { type Problem, problemOf, withSideEffects } from "@vitrine/api";
 import { checkTopicName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { fail, failureOf, hiddenTopic, isRecordFailure, type ProducerRecord, sizeOf } from "@vitrine/kafka-client";
+import {
+  fail,
+  failureOf,
+  hiddenTopic,
+  isRecordFailure,
+  KeyStates,
+  type ProducerRecord,
+  retry,
+  sizeOf,
+} from "@vitrine/kafka-client";
 import { redriveHeader, type StoredRecord } from "@vitrine/protocol";
 import { DELAY_HEADER } from "@vitrine/protocol/types";
 import type { JobControl } from "../native/job-control.ts";
@@ -25,6 +34,7 @@ export interface Returning {
   readonly target: DeadLetterTarget;
   /** Null: the jobs return as copies. */
   readonly inPlace: JobControl | null;
+  readonly cleanupPolicy: { isCompacted(topic: TopicInfo): Promise<boolean> };
 }
 
 type Job = Exclude<RecoveredJob, { error: string }> & { readonly letter: DeadLetter };
@@ -32,11 +42,8 @@ type Job = Exclude<RecoveredJob, { error: string }> & { readonly letter: DeadLet
 /**
  * Splits a prefix of the letters (at least one) into returnable jobs and the outcomes of the others. Changes nothing.
  */
-export async function prepareJobs(
-  { engine, target, inPlace }: Returning,
-  letters: readonly DeadLetter[],
-  deadlineMs: number,
-) {
+export async function prepareJobs(returning: Returning, letters: readonly DeadLetter[], deadlineMs: number) {
+  const { engine, target, inPlace } = returning;
   for (const name of new Set(letters.map(({ source }) => source.topic))) await checkVisible(engine, name);
   const jobs: Job[] = [];
   const outcomes = new Map<DeadLetter, Outcome>();
@@ -53,21 +60,25 @@ export async function prepareJobs(
     }
     if (bytes >= BATCH_BYTES_MAX || performance.now() > deadlineMs) break;
   }
-  return { jobs, outcomes };
+  const compactable = await compactableJobs(returning, jobs);
+  for (const { letter } of compactable) outcomes.set(letter, { type: "needs_copy" });
+  return { jobs: jobs.filter((job) => !compactable.has(job)), outcomes };
 }
 
 /** One outcome for each job, in order. */
-export async function returnJobs(
-  { engine, target: { queue }, inPlace }: Returning,
-  jobs: readonly Job[],
-): Promise<Outcome[]> {
+export async function returnJobs(returning: Returning, jobs: readonly Job[]): Promise<Outcome[]> {
+  const { engine, target, inPlace } = returning;
+  const { queue } = target;
   if (inPlace !== null) {
     const results = await Promise.all(
       jobs.map(({ topic, letter }) => inPlace.reopen(queue, topic.topicId, letter.source)),
     );
-    return results.map((result) =>
-      typeof result === "string" ? { type: result } : { type: "failed", problem: result },
-    );
+    // A compaction that began before the jobs were reopened may have seen records that the first check did not.
+    const compactable = await withSideEffects("applied", compactableJobs(returning, jobs));
+    return results.map((result, at) => {
+      if (typeof result !== "string") return { type: "failed", problem: result };
+      return { type: compactable.has(jobs[at]!) ? "needs_copy" : result };
+    });
   }
   // The timestamp is new, because retention could delete a job with its old one at once.
   const records = jobs.map(({ topic: { name, topicId }, job, letter }): ProducerRecord => {
@@ -82,6 +93,24 @@ export async function returnJobs(
       ? { type: "skipped", reason: failure.message }
       : { type: "failed", problem: problemOf(failure) };
   });
+}
+
+/**
+ * The jobs that cannot return in place, because compaction may remove their records (QD12). That the leader has a
+ * record proves nothing: each replica compacts its own log, and a dead job does not hold it back.
+ */
+async function compactableJobs({ engine, inPlace, cleanupPolicy }: Returning, jobs: readonly Job[]): Promise<Set<Job>> {
+  if (inPlace === null) return new Set();
+  const keyStates = new KeyStates(engine);
+  const isCompactable = async ({ topic, job: { key, value }, letter: { source } }: Job) => {
+    if (!(await cleanupPolicy.isCompacted(topic))) return false;
+    if (key === null || value === null) return true;
+    const lookUp = () => keyStates.of(engine.topicById(topic.topicId) ?? topic, [key], null);
+    const latest = (await retry(lookUp, { timeoutMs: RETRY_MS, wakeOn: engine }))[0]!.get(source.partition);
+    return latest === "transaction" || latest?.offset !== source.offset;
+  };
+  const results = await Promise.all(jobs.map(isCompactable));
+  return new Set(jobs.filter((_, at) => results[at]));
 }
 
 /** A hidden topic may be one of the queue's, so its jobs are left for a caller who can redrive them. */

@@ -58,8 +58,8 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
       </div>
       {needsCopy && (
         <Notice tone="warn">
-          The job is no longer in {job.source.topic}. A copy is a new record, which the topic's consumer groups receive
-          too.
+          The job was deleted or superseded in {job.source.topic}. A copy is a new record, which the topic's consumer
+          groups receive too.
         </Notice>
       )}
       {isConfirming && (

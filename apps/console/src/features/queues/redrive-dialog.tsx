@@ -83,7 +83,8 @@ function RedriveResult({ result: { redriven, remaining, skipped, needs_copy = 0 
   return (
     <Notice tone={skipped.length + needs_copy > 0 ? "warn" : "quiet"} testId="redrive-result">
       {plural(redriven, "job")} redriven, {formatInteger(remaining)} remaining.
-      {needs_copy > 0 && ` The topic no longer has ${plural(needs_copy, "job")}; append copies to redrive those.`}
+      {needs_copy > 0 &&
+        ` The topic has deleted or superseded ${plural(needs_copy, "job")}; append copies to redrive those.`}
       {skipped.length > 0 && ` ${plural(skipped.length, "job")} skipped and left in the dead-letter topic:`}
       {skipped.slice(0, SKIPPED_SHOWN_MAX).map(({ partition, offset, reason }) => (
         <span key={`${partition}:${offset}`} className="mt-1 block">
