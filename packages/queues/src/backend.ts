@@ -30,13 +30,17 @@ export interface ReceivedJob {
   readonly lockMs: number;
   /** The worker must run no other job beside it (QW1). */
   readonly isAlone?: boolean;
+  /** Its delivery counts only once it is confirmed (SP25). A 0.6.0 broker grants ordinary locks instead. */
+  readonly isReserved?: boolean;
 }
 
 /** Jobs that are locked for a worker before it requests them (QW4). */
 export interface Reservation {
   readonly jobs: readonly ReceivedJob[];
-  /** Takes receipts. It returns the unused jobs to the queue, and confirms that the worker has the running ones. */
-  end(unused: readonly string[], running: readonly string[]): void;
+  /** These of its jobs go to the worker. */
+  deliver(jobs: readonly ReceivedJob[]): void;
+  /** Returns the other jobs to the queue. */
+  end(unused: readonly ReceivedJob[]): void;
 }
 
 /** Bound to one caller. A failure of the whole call is thrown as a problem. */

@@ -2,7 +2,14 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { seededDraws } from "../../connect/test/uneven-logs.ts";
 import type { ReceivedJob, ReceiveOptions } from "./backend.ts";
-import { GATHER_MS, JobReserve, RESERVATION_MS, RESERVED_JOBS_MAX, STREAK_MIN } from "./job-reserve.ts";
+import {
+  GATHER_MS,
+  JobReserve,
+  RESERVATION_MS,
+  RESERVED_JOBS_MAX,
+  RESERVED_LOCK_MS_MAX,
+  STREAK_MIN,
+} from "./job-reserve.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -16,6 +23,7 @@ class Scenario {
   readonly states: ("waiting" | "reserved" | "delivered" | "accepted")[] = Array(2_000).fill("waiting");
   readonly redelivered = new Set<number>();
   reservations = 0;
+  lockMs = 30_000;
   failure: Error | null = null;
 
   count(state: Scenario["states"][number]): number {
@@ -29,11 +37,10 @@ class Scenario {
         this.reservations++;
         if (this.failure !== null) throw this.failure;
         const jobs = await this.#lock(max, "reserved");
-        const end = (unused: readonly string[], running: readonly string[]) => {
-          for (const receipt of unused) this.states[Number(receipt)] = "waiting";
-          for (const receipt of running) this.states[Number(receipt)] = "delivered";
+        const markAs = (state: "delivered" | "waiting") => (some: readonly ReceivedJob[]) => {
+          for (const { record } of some) this.states[record.offset] = state;
         };
-        return jobs.length === 0 ? null : { jobs, end };
+        return jobs.length === 0 ? null : { jobs, deliver: markAs("delivered"), end: markAs("waiting") };
       },
     };
     const all = { max: 1, waitMs: 0, lockMs: null, worker: "w", signal: new AbortController().signal, ...options };
@@ -70,7 +77,7 @@ class Scenario {
       partition: 0,
       record: { offset } as ReceivedJob["record"],
       deliveryCount: this.redelivered.has(offset) ? 2 : 1,
-      lockMs: 30_000,
+      lockMs: this.lockMs,
     }));
   }
 }
@@ -91,6 +98,13 @@ test.each([
 ])("QW4 nothing is reserved for a worker that %s", async (_name, receives, handlerMs) => {
   const s = new Scenario();
   await s.work(receives, handlerMs);
+  expect(s.reservations).toBe(0);
+});
+
+test("QW4 nothing is reserved with a long lock, which a crash of the server would leave behind", async () => {
+  const s = new Scenario();
+  s.lockMs = RESERVED_LOCK_MS_MAX + 1;
+  await s.work(50);
   expect(s.reservations).toBe(0);
 });
 

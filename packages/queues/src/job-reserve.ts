@@ -11,11 +11,13 @@ import type { Acknowledgement } from "@vitrine/api";
 import { sleep, waitAtMost } from "@vitrine/kafka-client";
 import type { ReceivedJob, ReceiveOptions, Reservation } from "./backend.ts";
 
-/** After this long, a reservation's remaining jobs are returned, and its running ones count as delivered. */
+/** After this long, a reservation's remaining jobs are returned. */
 export const RESERVATION_MS = 100;
 /** The reserve has as many jobs as the worker finishes in this time. */
 const AHEAD_MS = 25;
 export const RESERVED_JOBS_MAX = 200;
+/** If this process crashes, reserved jobs wait for their locks to expire, although no worker has them. */
+export const RESERVED_LOCK_MS_MAX = 60_000;
 /** A worker must show its pace in this many consecutive receives that get all the jobs that they request. */
 export const STREAK_MIN = 16;
 /** The weight of the latest receive in the worker's pace. */
@@ -34,8 +36,6 @@ export interface ReservableQueues {
 interface Held {
   readonly reservation: Reservation;
   readonly waiting: ReceivedJob[];
-  /** The receipts that the worker has got, and not acknowledged. */
-  readonly running: Set<string>;
   readonly endMs: number;
   readonly timer: NodeJS.Timeout;
 }
@@ -71,7 +71,8 @@ export class JobReserve {
     streak.respondedMs = performance.now();
     streak.receives = reserved.length > 0 || jobs.length === options.max ? streak.receives + 1 : 0;
     streak.jobs += jobs.length;
-    if (this.#streak === streak) this.#refill(streak, queues, queue, options);
+    const hasShortLocks = jobs.every(({ lockMs }) => lockMs <= RESERVED_LOCK_MS_MAX);
+    if (this.#streak === streak && hasShortLocks) this.#refill(streak, queues, queue, options);
     return { jobs, isReserved: reserved.length > 0 };
   }
 
@@ -80,8 +81,6 @@ export class JobReserve {
    * they are gathered to share a commit. Other actions do not overtake them.
    */
   beforeAcknowledging(acknowledgements: readonly Acknowledgement[]): Promise<void> | undefined {
-    // An acknowledgement tells the broker of the delivery, so it needs no confirmation.
-    for (const { running } of this.#held) for (const { receipt } of acknowledgements) running.delete(receipt);
     if (this.#waitingCount() > 0 && acknowledgements.every(({ action }) => action === "accept"))
       this.#gathered ??= sleep(GATHER_MS).then(() => void (this.#gathered = undefined));
     return this.#gathered;
@@ -110,23 +109,19 @@ export class JobReserve {
   }
 
   #take(max: number): ReceivedJob[] {
-    const jobs: ReceivedJob[] = [];
     for (const held of this.#held) {
       // After a pause of this process, a receive can run before the timer does.
       if (performance.now() >= held.endMs) this.#end(held);
-      const { waiting, running } = held;
-      while (waiting.length > 0 && jobs.length < max) {
-        // A redelivery may be a last attempt, which has a response to itself (SP24).
-        const isRedelivery = waiting[0]!.deliveryCount > 1;
-        if (isRedelivery && jobs.length > 0) return jobs;
-        running.add(waiting[0]!.receipt);
-        jobs.push(waiting.shift()!);
-        if (isRedelivery) return jobs;
-      }
+      const { waiting, reservation } = held;
+      if (waiting.length === 0) continue;
+      // A redelivery may be a last attempt, which has a response to itself (SP24).
+      const redeliveryAt = waiting.slice(0, max).findIndex(({ deliveryCount }) => deliveryCount > 1);
+      const jobs = waiting.splice(0, redeliveryAt === -1 ? max : Math.max(1, redeliveryAt));
+      reservation.deliver(jobs);
       // One reservation is within the byte limit of a receive, but two may not be.
-      if (jobs.length > 0) return jobs;
+      return jobs;
     }
-    return jobs;
+    return [];
   }
 
   #refill(streak: Streak, queues: ReservableQueues, queue: string, options: ReceiveOptions): void {
@@ -145,7 +140,6 @@ export class JobReserve {
         const held: Held = {
           reservation,
           waiting: [...reservation.jobs],
-          running: new Set(),
           endMs: performance.now() + RESERVATION_MS,
           timer: setTimeout(() => this.#end(held), RESERVATION_MS),
         };
@@ -157,7 +151,6 @@ export class JobReserve {
   #end(held: Held): void {
     clearTimeout(held.timer);
     this.#held.delete(held);
-    const unused = held.waiting.splice(0).map(({ receipt }) => receipt);
-    held.reservation.end(unused, [...held.running]);
+    held.reservation.end(held.waiting.splice(0));
   }
 }

@@ -415,7 +415,8 @@ test.each(["native", "kafka"] as const)(
     if (reservation === null) return;
     // The third is abandoned, as in a crash of this process.
     const [unused, running] = reservation.jobs;
-    reservation.end([unused!.receipt], [running!.receipt]);
+    reservation.deliver([running!]);
+    reservation.end([unused!]);
     await vi.waitFor(async () => expect(await queues.openJobs(mail.name, "in_flight", 10)).toHaveLength(1), UNTIL);
     const retried = (await queues.openJobs(mail.name, "waiting", 1_000)).filter((job) => job.delivery_count > 0);
     expect(retried).toMatchObject([{ partition: running!.partition, offset: running!.record.offset }]);

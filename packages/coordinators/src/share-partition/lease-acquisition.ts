@@ -1,11 +1,16 @@
 /** Which records an HTTP receive acquires (SP20 to SP24). */
 import { appendRange } from "./acquired-ranges.ts";
-import { lengthOf } from "./record-state.ts";
+import { lengthOf, type RecordState, withoutReservation } from "./record-state.ts";
 import type { Records } from "./records.ts";
 import type { AcquiredRange, Acquirer, Acquisition, Now } from "./types.ts";
 
 function lockRoom({ runs, settings }: Records): number {
   return settings.recordLocksMax - runs.count("acquired");
+}
+
+/** Nothing was heard of the last delivery, so it did not count. The record may have crashed the confirming process. */
+function hasExpiredReservation({ holder, isReleased }: RecordState): boolean {
+  return holder?.type === "lease" && holder.isReserved === true && !isReleased;
 }
 
 export function nextLeaseOffset(records: Records): number | null {
@@ -56,7 +61,8 @@ export function acquireForLease(
       next += 1;
     }
     const span = { firstOffset: offset, lastOffset: Math.min(wantedOffset, batches[next]!.lastOffset) };
-    records.lockForLease(span, run.state.batch ?? span, deliveryCount, lease, lockMs, now);
+    const holder = hasExpiredReservation(run.state) ? withoutReservation(lease) : lease;
+    records.lockForLease(span, run.state.batch ?? span, deliveryCount, holder, lockMs, now);
     appendRange(acquired, span, deliveryCount);
     remaining -= lengthOf(span);
     offset = span.lastOffset + 1;

@@ -18,7 +18,7 @@ import { unreachable } from "@vitrine/core";
 import type { SettleAction, Settlement, SettleResult } from "@vitrine/protocol/types";
 import { runNow } from "./delays.ts";
 import { ARCHIVING_RUNS_MAX, DELIVERY_COUNT_MAX, RUNS_MAX } from "./limits.ts";
-import { COMPLETE, isReserved, type RecordState, recordState } from "./record-state.ts";
+import { COMPLETE, isReserved, type RecordState, recordState, withoutReservation } from "./record-state.ts";
 import { RELEASED, type Records } from "./records.ts";
 import { reopen } from "./reopen.ts";
 import type { Acquirer, Now } from "./types.ts";
@@ -148,8 +148,7 @@ function applyAction(
     }
     case "extend": {
       // Either kind shows that the worker has the record, so an expiry counts from here on (SP25).
-      const confirmed =
-        holder.type === "lease" && holder.isReserved === true ? { ...holder, isReserved: false } : holder;
+      const confirmed = withoutReservation(holder);
       if (action.isConfirmation === true) {
         if (isReserved(state)) records.reschedule(span, recordState("acquired", { ...state, holder: confirmed }));
         return OK;

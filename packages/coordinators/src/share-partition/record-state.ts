@@ -64,6 +64,14 @@ export function isReserved({ phase, holder }: RecordState): boolean {
   return phase === "acquired" && holder?.type === "lease" && holder.isReserved === true;
 }
 
+const ordinaryHolders = new WeakMap<Acquirer, Acquirer>();
+
+/** The holder without its reservation. It is always the same object, so that the records of a lease stay one run. */
+export function withoutReservation(holder: Acquirer): Acquirer {
+  if (holder.type !== "lease" || holder.isReserved !== true) return holder;
+  return ordinaryHolders.getOrInsertComputed(holder, () => ({ ...holder, isReserved: false }));
+}
+
 export function lengthOf(span: Span): number {
   return span.lastOffset - span.firstOffset + 1;
 }

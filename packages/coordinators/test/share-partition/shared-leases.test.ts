@@ -58,3 +58,16 @@ test("SP25 a confirmation changes neither an extended lock nor a returned record
   for (const offset of [0, 1]) h.settle(receipt(offset), { type: "extend", lockMs: null, isConfirmation: true });
   expect(h.status("in_flight")).toEqual(before);
 });
+
+test("SP25 a record whose deliveries are never confirmed still fails, also if each ends its leader", () => {
+  const h = new Harness([1], { deliveryCountLimit: 2 });
+  const deliveryCounts: number[] = [];
+  for (let round = 0; round < 6; round++) {
+    const ranges = h.acquire({ type: "lease", leaseId: `l${round}`, worker: "", lockMs: 1_000, isReserved: true }, 1);
+    deliveryCounts.push(...ranges.map((range) => range[2]));
+    h.write();
+    h.partition = new SharePartition(h.stored, h.settings, h.now);
+    h.pass(1_000);
+  }
+  expect(deliveryCounts).toEqual([1, 1, 2, 2]);
+});

@@ -11,7 +11,6 @@ import {
   QUEUE_TAG,
   type QueueFetch,
   type QueueFetched,
-  type SettleAction,
   type ShareFetchRequest,
   type ShareFetchResponsePartitionData,
   tagJson,
@@ -39,8 +38,6 @@ export interface Demand extends Omit<ReceiveOptions, "waitMs"> {
   readonly bytesMax: number;
   /** The receive has no job yet, so it takes one of any size. */
   readonly isEmpty: boolean;
-  /** The worker has not requested these jobs yet (SP25). */
-  readonly isReserved?: boolean;
 }
 
 export interface PartitionError extends LeaderError {
@@ -51,8 +48,6 @@ export interface Acquired {
   readonly jobs: readonly ReceivedJob[];
   readonly bytes: number;
   readonly errors: readonly PartitionError[];
-  /** No job has an ordinary lock, which a 0.6.0 broker grants instead, and which an extension leaves. */
-  readonly isReserved: boolean;
 }
 
 interface Fetched {
@@ -78,14 +73,8 @@ export class Leases {
     const deadline = performance.now() + SKIPPING_MS;
     const jobs: ReceivedJob[] = [];
     let [bytes, gapsAhead, order, isFull] = [0, 0, partitions, false];
-    let isReserved = true;
     const { worker, running } = demand;
-    const terms = {
-      worker,
-      lockMs: demand.lockMs,
-      isShared: running !== undefined,
-      ...(demand.isReserved && { isReserved: true }),
-    };
+    const terms = { worker, lockMs: demand.lockMs, isShared: running !== undefined, isReserved: true };
     for (;;) {
       const leaseId = newLeaseId();
       const { rows, errors, lockMs } = await this.#fetch(
@@ -99,8 +88,7 @@ export class Leases {
       );
       const settlements: Promise<unknown>[] = [];
       let hasGaps = false;
-      isReserved &&= rows.every((row) => row.isReserved === true && row.isUnconfirmed !== true);
-      for (const { at, data, stateEpoch, deliveryCountLimit = Infinity } of rows) {
+      for (const { at, data, stateEpoch, deliveryCountLimit = Infinity, isReserved, isUnconfirmed } of rows) {
         const { topic, topicId, partition } = at;
         for (const found of acquiredOffsets(keyOf(topicId, partition), data, { queue: this.#queue, topicId })) {
           const { offset, deliveryCount } = found;
@@ -129,13 +117,15 @@ export class Leases {
             deliveryCount,
             lockMs: demand.lockMs ?? lockMs,
             isAlone,
+            // An unconfirmed lock was extended, which has made it an ordinary one.
+            isReserved: isReserved === true && isUnconfirmed !== true,
           });
         }
       }
       // Until they are settled, these offsets count against the limit of jobs in flight.
       if (settlements.length > 0) await waitAtMost(SETTLE_WAIT_MS, Promise.all(settlements));
       const isDone = !hasGaps || isFull || jobs.length === demand.max;
-      if (isDone || demand.signal.aborted || performance.now() >= deadline) return { jobs, bytes, errors, isReserved };
+      if (isDone || demand.signal.aborted || performance.now() >= deadline) return { jobs, bytes, errors };
       const last = rows.at(-1)!.at;
       order = [last, ...partitions.filter((at) => at !== last)];
     }
@@ -148,18 +138,9 @@ export class Leases {
     return { hasJobs: rows.length > 0, errors };
   }
 
-  returnJobs(receipts: readonly string[]): Promise<void> {
-    return this.#settleAll(receipts, { type: "return" });
-  }
-
-  /** Makes reserved jobs count as delivered (SP25). */
-  confirmJobs(receipts: readonly string[]): Promise<void> {
-    return this.#settleAll(receipts, { type: "extend", lockMs: null, isConfirmation: true });
-  }
-
-  async #settleAll(receipts: readonly string[], action: SettleAction): Promise<void> {
+  async returnJobs(receipts: readonly string[]): Promise<void> {
     const valid = receipts.flatMap((text) => decodeReceipt(this.#queue, text) ?? []);
-    await Promise.all(valid.map((receipt) => this.#settler.settle(this.#queue, receipt, action)));
+    await Promise.all(valid.map((receipt) => this.#settler.settle(this.#queue, receipt, { type: "return" })));
   }
 
   async #fetch(

@@ -13,6 +13,7 @@ import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions, Reservation } from "../backend.ts";
 import { failedAcknowledgement, invalidReceipt, tooLong } from "../problems.ts";
 import type { Defer } from "./batcher.ts";
+import { Confirmations } from "./confirmations.ts";
 import { Leases } from "./leases.ts";
 import { decodeReceipt } from "./receipt.ts";
 import { Receiver } from "./receiver.ts";
@@ -28,6 +29,7 @@ export class NativeBackend implements QueueBackend {
   readonly #engine: Engine;
   readonly #deferReceives: Defer;
   readonly #settler: Settler;
+  readonly #confirmations: Confirmations;
   readonly #status: StatusReader;
   readonly #receivers = new Map<string, Receiver>();
 
@@ -37,10 +39,11 @@ export class NativeBackend implements QueueBackend {
     this.#deferReceives = receives;
     this.#engine = engine;
     this.#settler = new Settler(engine, settlements);
+    this.#confirmations = new Confirmations(this.#settler);
     this.#status = new StatusReader(engine);
   }
 
-  receive(target: QueueTarget, options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
+  async receive(target: QueueTarget, options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
     const { length } = options.worker;
     if (length > QUEUE_LIMITS.workerLengthMax) throwProblem(tooLong("worker", length, QUEUE_LIMITS.workerLengthMax));
     let receiver = this.#receivers.get(target.queue);
@@ -50,11 +53,22 @@ export class NativeBackend implements QueueBackend {
       receiver = new Receiver(this.#engine, this.#settler, target, this.#deferReceives);
       this.#receivers.set(target.queue, receiver);
     }
-    return receiver.receive(target, options);
+    const jobs = await receiver.receive(target, options);
+    this.#confirmations.add(target.queue, jobs);
+    return jobs;
   }
 
   async reserve(queue: string, options: ReceiveOptions): Promise<Reservation | null> {
-    return (await this.#receivers.get(queue)?.reserve(options)) ?? null;
+    const jobs = (await this.#receivers.get(queue)?.reserve(options)) ?? [];
+    if (jobs.length === 0) return null;
+    return {
+      jobs,
+      deliver: (delivered) => this.#confirmations.add(queue, delivered),
+      end: (unused) => {
+        const receipts = unused.map(({ receipt }) => receipt);
+        this.returnJobs(queue, receipts).catch(() => {});
+      },
+    };
   }
 
   acknowledge(queue: string, acknowledgements: readonly Acknowledgement[]): Promise<AcknowledgementResult[]> {
@@ -80,6 +94,7 @@ export class NativeBackend implements QueueBackend {
   async close(): Promise<void> {
     for (const receiver of this.#receivers.values()) receiver.close();
     this.#receivers.clear();
+    this.#confirmations.close();
     await waitAtMost(CLOSE_MS, this.#settler.drain());
   }
 
@@ -93,6 +108,7 @@ export class NativeBackend implements QueueBackend {
       return failedAcknowledgement(receipt, tooLong("reason", length, QUEUE_LIMITS.reasonLengthMax));
     const settled = await this.#settler.settle(queue, decoded, actionOf(acknowledgement));
     if ("problem" in settled) return failedAcknowledgement(receipt, settled.problem);
+    this.#confirmations.delete(receipt);
     return { receipt, ok: true, ...(settled.lockMs !== undefined && { lock_ms: settled.lockMs }) };
   }
 }

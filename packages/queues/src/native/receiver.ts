@@ -3,13 +3,13 @@ import { throwProblem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff, fail, FRESHNESS_MS, untilMetadata, waitAtMost } from "@vitrine/kafka-client";
-import type { QueueTarget, ReceivedJob, ReceiveOptions, Reservation } from "../backend.ts";
+import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { workerBusy } from "../problems.ts";
 import { StaleTargetError } from "../targets.ts";
 import type { Defer } from "./batcher.ts";
 import { JobSource } from "./job-source.ts";
 import { unavailable } from "./leader-call.ts";
-import { type Acquired, type Demand, Leases, type PartitionError, RECEIVE_BYTES_MAX } from "./leases.ts";
+import { type Acquired, Leases, type PartitionError, RECEIVE_BYTES_MAX } from "./leases.ts";
 import { LongPolls } from "./long-polls.ts";
 import type { Settler } from "./settler.ts";
 import { SharedReceives } from "./shared-receives.ts";
@@ -58,18 +58,14 @@ export class Receiver {
   }
 
   /** QW4. Workers that are waiting come first, and a job that runs alone is left to a receive. */
-  async reserve(options: ReceiveOptions): Promise<Reservation | null> {
-    if (!this.#polls.isEmpty) return null;
-    const { jobs, isReserved } = await this.#visitLeaders({ ...options, isReserved: true }, true);
+  async reserve(options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
+    if (!this.#polls.isEmpty) return [];
+    const { jobs } = await this.#visitLeaders(options, true);
     const alone = jobs.find(({ isAlone }) => isAlone);
-    if (jobs.length === 0 || !isReserved || alone !== undefined) {
-      await this.#return(jobs);
-      if (alone !== undefined) this.#source.rewindTo(alone);
-      return null;
-    }
-    const end: Reservation["end"] = (unused, running) =>
-      void Promise.allSettled([this.#leases.returnJobs(unused), this.#leases.confirmJobs(running)]);
-    return { jobs, end };
+    if (alone === undefined && jobs.every(({ isReserved }) => isReserved)) return jobs;
+    await this.#return(jobs);
+    if (alone !== undefined) this.#source.rewindTo(alone);
+    return [];
   }
 
   close(): void {
@@ -108,15 +104,13 @@ export class Receiver {
     }
   }
 
-  async #visitLeaders(options: ReceiveOptions & Pick<Demand, "isReserved">, isLongPoll: boolean) {
+  async #visitLeaders(options: ReceiveOptions, isLongPoll: boolean) {
     const order = this.#source.nextOrder();
     const jobs: ReceivedJob[] = [];
     const errors: PartitionError[] = [];
     const late: Promise<Acquired>[] = [];
     let bytesMax = RECEIVE_BYTES_MAX;
-    let isReserved = true;
     const take = (acquired: Acquired) => {
-      isReserved &&= acquired.isReserved;
       jobs.push(...acquired.jobs);
       errors.push(...acquired.errors);
       bytesMax -= acquired.bytes;
@@ -138,7 +132,7 @@ export class Receiver {
       if (mayWait()) take(await request);
       else void request.then((acquired) => this.#return(acquired.jobs)).catch(() => {});
     this.#source.advancePast(jobs);
-    return { jobs, errors, isReserved };
+    return { jobs, errors };
   }
 
   #markOverdue(node: NodeId, request: Promise<Acquired>): Promise<Acquired> {
