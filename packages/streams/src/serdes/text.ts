@@ -27,12 +27,16 @@ export function decodeUtf8(bytes: Uint8Array): string {
 
 export const toBinary = (text: string): BinaryString =>
   NON_ASCII.test(text) ? Buffer.from(text).toString("latin1") : text;
+/** Only ASCII has the same length in UTF-8, and measuring that is several times as fast as a regular expression. */
 export const fromBinary = (bytes: BinaryString) =>
-  NON_ASCII.test(bytes) ? decodeUtf8(Buffer.from(bytes, "latin1")) : bytes;
+  Buffer.byteLength(bytes) === bytes.length ? bytes : decodeUtf8(Buffer.from(bytes, "latin1"));
 
-/** A copy that retains no larger string, which a cache could not account for. */
+/**
+ * A copy that retains no larger string, which a cache could not account for. `join` returns a flat string, which a
+ * `Map` compares faster than a slice.
+ */
 function detached(text: string): string {
-  return text.length < SLICE_LENGTH_MIN ? text : ` ${text}`.slice(1);
+  return text.length < SLICE_LENGTH_MIN ? text : [text[0], text.slice(1)].join("");
 }
 
 export const STRING = withBinaryStrings<string>(

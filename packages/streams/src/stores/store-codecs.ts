@@ -57,7 +57,8 @@ export function timestampedValues<V>(serde: Serde<V>, host: StoreHost): ValueCod
       if (entry === null || entry === undefined) return null;
       const time = int64String(checkedTime("the timestampMs of a timestamped store's value", entry.timestampMs));
       const bytes = codec.encode(entry.value);
-      return bytes === null ? null : time + bytes;
+      // With `+`, V8 would keep both parts and a pair in the cache, and copy them at the next read.
+      return bytes === null ? null : [time, bytes].join("");
     },
     decode: (bytes) => ({ timestampMs: int64At(bytes, 0), value: codec.decode(bytes.slice(8)) }),
     log(key, value) {
