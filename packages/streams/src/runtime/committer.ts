@@ -23,6 +23,8 @@ import { RepartitionPurger } from "./repartition-purger.ts";
 
 /** Small records take several times their size on the heap. */
 const BUFFER_BYTES = 4 << 20;
+/** Committed readers see a transaction's records only at its end, and a request for each slice would be costly. */
+const LINGER_MS = 50;
 const RETRY_MS = 100;
 const RETRY_MAX_MS = 2_000;
 
@@ -39,6 +41,7 @@ export class Committer {
   #failure: unknown = null;
   #lossCount = 0;
   #transactionStartMs: number | null = null;
+  #lastSendMs = 0;
   /** At least once: the offsets that are safe to commit, by task. */
   readonly #pendingOffsets = new Map<string, readonly OffsetToCommit[]>();
   #sendingOffsets: Promise<void> | null = null;
@@ -64,6 +67,11 @@ export class Committer {
   /** The age of the transaction that is not yet committed or aborted; 0 without one. */
   get transactionAgeMs(): number {
     return this.#transactionStartMs === null ? 0 : performance.now() - this.#transactionStartMs;
+  }
+
+  /** Whether busy tasks may collect more output before the next `send` (SU26). */
+  get mayLinger(): boolean {
+    return this.#transactionStartMs !== null && performance.now() - this.#lastSendMs < LINGER_MS;
   }
 
   /** Fences the process that had this state directory before, and ends its transaction. */
@@ -100,6 +108,7 @@ export class Committer {
   /** Hands the collected records to the producer, unless they are held until the commit. */
   async send(phase: "processing" | "burst" | "commit"): Promise<void> {
     const { collector, settings } = this.#context;
+    this.#lastSendMs = performance.now();
     this.#hold.step(phase, collector.bytes, this.transactionAgeMs);
     if (this.#hold.hasOverrun)
       throw new StreamsError(

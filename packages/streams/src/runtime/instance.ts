@@ -83,7 +83,7 @@ export class Instance {
     this.group = group;
     this.tasks = new TaskSet(context);
     this.#committer = new Committer(context, group);
-    this.#cycle = new CommitCycle(settings.commitIntervalMs, performance.now());
+    this.#cycle = new CommitCycle(settings.commitIntervalMs, performance.now(), settings.commitIntervalMaxMs);
     this.#runner = new TaskRunner(context, {
       group,
       tasks: this.tasks,
@@ -161,7 +161,8 @@ export class Instance {
       committer.isCommitRequested ||
       tasks.running.some((local) => local.isCommitRequested);
     const isRebalancing = !committer.followGroup() && plan.subtopologies.length > 0;
-    cycle.step(performance.now(), isUrgent ? "now" : isRebalancing && settings.isExactlyOnce ? "deferred" : "normal");
+    const usual = tasks.running.some(({ hasBacklog }) => hasBacklog) ? "backlog" : "normal";
+    cycle.step(performance.now(), isUrgent ? "now" : isRebalancing && settings.isExactlyOnce ? "deferred" : usual);
     if (cycle.phase !== "aborted" && !this.#isClosing && this.#revocation === null) tasks.reconcile(group.consumer);
     if (tasks.hasUncommittedStart) cycle.step(performance.now(), "now");
     this.#context.onRunning(this.#hasAssignment && tasks.isComplete && !isRebalancing && this.#revocation === null);
@@ -178,7 +179,8 @@ export class Instance {
     const mayProcess =
       cycle.phase === "processing" && !this.#context.isPaused() && !this.#isClosing && !this.#runner.isResting;
     const hasProcessed = mayProcess && this.#runner.runSlice();
-    await committer.send(tasks.running.some(({ task }) => task.hasSuspendedRecords) ? "burst" : "processing");
+    if (!hasProcessed || !committer.mayLinger)
+      await committer.send(tasks.running.some(({ task }) => task.hasSuspendedRecords) ? "burst" : "processing");
     if (hasProcessed || this.#wake.signal.aborted) await setImmediate();
     else if (mayProcess) await this.#runner.poll(this.#waitMs(), this.#wake.signal);
     else await sleep(IDLE_WAIT_MS, this.#wake.signal);

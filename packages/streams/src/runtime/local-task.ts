@@ -94,6 +94,11 @@ export class LocalTask {
     return this.isDirty || this.inputs.some(({ queue, committed }) => queue.position !== committed);
   }
 
+  /** A paused input does not count, because it may be waiting for the results of a commit. */
+  get hasBacklog(): boolean {
+    return this.inputs.some(({ lag, isPaused }) => !isPaused && lag !== null && lag > 0);
+  }
+
   get isCommitRequested(): boolean {
     return this.task.isCommitRequested || (this.isDirty && this.database.isCommitDue);
   }

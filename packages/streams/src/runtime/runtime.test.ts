@@ -29,6 +29,29 @@ test("SU1: after a commit without work the next is due early, and after one with
   expect(cycle.atMs).toBe(210);
 });
 
+test.each([
+  [10, "backlog", 100],
+  [50, "backlog", 400],
+  [5_000, "backlog", 1_000],
+  [5_000, "normal", 100],
+] as const)("SU25: a commit of %i ms, with urgency %s, is followed by an interval of %i ms", (tookMs, urgency, ms) => {
+  const cycle = new CommitCycle(100, 0, 1_000);
+  cycle.step(100, "normal");
+  cycle.onCommitted(100 + tookMs);
+  cycle.step(100 + tookMs + ms - 1, urgency);
+  expect(cycle.phase).toBe("processing");
+  cycle.step(100 + tookMs + ms, urgency);
+  expect(cycle.phase).toBe("draining");
+});
+
+test.each([
+  [{}, 1_000],
+  [{ transactionTimeoutMs: 2_000 }, 200],
+  [{ commitIntervalMs: 100 }, 100],
+])("SU25: with %j, the interval grows to at most %i ms", (config, ms) => {
+  expect(settingsOf({ applicationId: "a", bootstrapServers: "b:1", ...config }).commitIntervalMaxMs).toBe(ms);
+});
+
 test("SU3: the backoff doubles up to a limit, and starts again after a quiet period", () => {
   const cycle = new CommitCycle(100, 0);
   const backoffs = [0, 1, 2, 3, 4, 5, 6, 60_000].map((nowMs) => cycle.onAborted(nowMs));

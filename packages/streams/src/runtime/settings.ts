@@ -81,6 +81,7 @@ const RULES = new Map(
 );
 
 const TRANSACTION_TIMEOUT_MS = 10_000;
+const BACKLOG_COMMIT_INTERVAL_MS = 1_000;
 const DEFAULTS = {
   processingGuarantee: "exactly_once_v2",
   replicationFactor: -1,
@@ -109,6 +110,8 @@ const SECURITY_PROPERTY = /^(security\.protocol$|(ssl|sasl|https)\b)/;
 export type Settings = StreamsConfig &
   Required<Pick<StreamsConfig, keyof typeof DEFAULTS | "stateDir" | "commitIntervalMs" | "transactionTimeoutMs">> & {
     readonly isExactlyOnce: boolean;
+    /** The longest interval while the instance is behind (SU25). */
+    readonly commitIntervalMaxMs: number;
   };
 
 export function settingsOf(config: StreamsConfig): Settings {
@@ -130,7 +133,10 @@ export function settingsOf(config: StreamsConfig): Settings {
     throw new TopologyError(
       `commitIntervalMs (${commitIntervalMs}) must be less than transactionTimeoutMs (${transactionTimeoutMs})`,
     );
-  return { ...valid, isExactlyOnce, commitIntervalMs, transactionTimeoutMs, stateDir: resolve(stateDir) };
+  const commitIntervalMaxMs =
+    config.commitIntervalMs ?? Math.min(BACKLOG_COMMIT_INTERVAL_MS, transactionTimeoutMs / 10);
+  const timing = { commitIntervalMs, commitIntervalMaxMs, transactionTimeoutMs };
+  return { ...valid, isExactlyOnce, ...timing, stateDir: resolve(stateDir) };
 }
 
 /** Reads the certificate files that the client properties name. */
