@@ -30,13 +30,13 @@ import {
 } from "@vitrine/api";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../../options.ts";
-import { withVersion } from "../records/record-json.ts";
+import { outputFor, putWireRecord, withVersion } from "../records/record-json.ts";
 import { type Gap, gapFields, progressFields } from "../reader/event-fields.ts";
 import { positionBefore, type Positions, type RecordsEvent } from "../reader/reader-state.ts";
 import { decoderFor, type RecordDecoder } from "../../schemas/decoded-records.ts";
 import { isBusy, runAt, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
-import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
+import { encodeOnce, isShared, SharedRecord } from "../shared-tail/state/shared-record.ts";
 import type { TailReader, Transport } from "../shared-tail/tail-reader.ts";
 import { type RecordFilter, recordFilter, type StoredFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
@@ -114,6 +114,8 @@ export class RecordPump implements Transport {
   #variant: string;
   /** Records of the held batch whose schemas have been applied. */
   #decoded: Selection | null = null;
+  /** Whether the held batch may have schemas. A large batch is not searched again for each of its frames. */
+  #mayDecode = true;
   #isDelayed = false;
   #lastSentMs = 0;
   /** Records are batched until then. */
@@ -195,6 +197,8 @@ export class RecordPump implements Transport {
       if (built.frame !== null) frames.push(built.frame);
       records += built.records;
       chars += built.frame?.length ?? 0;
+      // A limit cut the batch. Outside ASCII a few characters remain, which are not worth another frame.
+      if (built.frame !== null && this.tail.taken > 0) break;
     }
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
@@ -223,7 +227,8 @@ export class RecordPump implements Transport {
     const selection = this.#decoded;
     this.#decoded = null;
     if (selection !== null && selection.indexes.length <= room) return this.#buildFrame(event, selection, chars);
-    if (this.#decoder.mayDecodeAny(records)) {
+    if (this.tail.taken === 0 || this.#mayDecode) this.#mayDecode = this.#decoder.mayDecodeAny(records);
+    if (this.#mayDecode) {
       this.tail.pauseFor(this.#decode(event));
       return null;
     }
@@ -264,19 +269,8 @@ export class RecordPump implements Transport {
 
   /** Builds a frame from the selected records, up to `chars`, and advances within the held batch. */
   #buildFrame(event: RecordsEvent, selection: Selection, chars: number): BuiltFrame {
-    const texts: string[] = [];
-    const roomBytes = this.#window.socket.roomBytes();
-    let [at, used] = [selection.until, 0];
-    for (const index of selection.indexes) {
-      const record = event.records[index]!;
-      if (used >= chars || !this.#fits(record, roomBytes)) {
-        at = index;
-        break;
-      }
-      const text = this.#recordText(this.#decoder.decode(record), event);
-      texts.push(text);
-      used += text.length;
-    }
+    const { text, count } = this.#recordList(event, selection, chars);
+    const at = selection.indexes[count] ?? selection.until;
     this.tail.take(at);
     const next = positionBefore(event, at);
     if (selection.skippedAt < at) {
@@ -285,17 +279,41 @@ export class RecordPump implements Transport {
     }
     // If the filter removed all records, an empty frame occasionally advances the cursor, so that resuming does not
     // rescan them.
-    if (texts.length === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
+    if (count === 0 && performance.now() - this.#lastSentMs < QUIET_MS) return { frame: null, records: 0 };
     this.#window.moved?.(this.tail, event.partition, next);
-    return { frame: this.#recordsFrame(event, texts.join(","), next), records: texts.length };
+    return { frame: this.#recordsFrame(event, text, next), records: count };
   }
 
-  #recordText(record: LogRecord, { partition }: RecordsEvent): string {
+  /** The JSON of the first selected records. Those that no other reader shares are written without a string each. */
+  #recordList(event: RecordsEvent, { indexes }: Selection, chars: number) {
+    const records = indexes.map((index) => event.records[index]!);
+    const roomBytes = this.#window.socket.roomBytes();
+    const bytes = isShared(records) || this.#previewBytes !== Infinity ? null : outputFor(records);
+    const texts: string[] = [];
+    let [count, used] = [0, 0];
+    for (; count < records.length && used < chars && this.#fits(records[count]!, roomBytes); count++) {
+      const record = this.#decoder.decode(records[count]!);
+      if (bytes === null) {
+        texts.push(this.#recordText(record, event));
+        used += texts.at(-1)!.length;
+      } else {
+        if (count > 0) bytes.text(",");
+        putWireRecord(bytes, this.#versioned(record, event), { format: "auto" });
+        used = bytes.length - count;
+      }
+    }
+    return { text: bytes?.toString() ?? texts.join(","), count };
+  }
+
+  #versioned(record: LogRecord, { partition }: RecordsEvent) {
+    return this.#hasVersions ? withVersion(record, this.tail.topicId, partition) : record;
+  }
+
+  #recordText(record: LogRecord, event: RecordsEvent): string {
     const previewBytes = this.#previewBytes;
     const variant = (record.value?.length ?? 0) <= previewBytes ? "auto" : `preview ${previewBytes}`;
-    if (!this.#hasVersions) return encodeOnce(record, variant, () => wireRecord(record, previewBytes));
-    const encode = () => wireRecord(withVersion(record, this.tail.topicId, partition), previewBytes);
-    return encodeOnce(record, `${variant} version`, encode);
+    const encode = () => wireRecord(this.#versioned(record, event), previewBytes);
+    return encodeOnce(record, this.#hasVersions ? `${variant} version` : variant, encode);
   }
 
   #wholeList(event: RecordsEvent): string {
