@@ -1,5 +1,6 @@
 import { isProblem, type ReadRecord, type ReadReply } from "@vitrine/api";
 import type { ConsumerRecord, HistoryOptions, HistoryPage, LatestOptions, LatestState } from "./browser-types.ts";
+import { definedFields } from "./defined-fields.ts";
 import type { CallOptions, HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import type { LiveConnection } from "./live-connection.ts";
@@ -7,7 +8,7 @@ import type { ProblemError } from "./problem-error.ts";
 import { scopeOf } from "./snapshot-scope.ts";
 import { storedJson } from "./stored-json.ts";
 import { reject, wireFilter, wireFormat } from "./subscribe-options.ts";
-import { addedFields, consumerRecordOf } from "./tail-record.ts";
+import { consumerRecordOf } from "./tail-record.ts";
 import { checkOptions, SELECTION } from "./known-options.ts";
 import { warnOnce } from "./warnings.ts";
 
@@ -115,6 +116,7 @@ function recordOf(topic: string, text: string): ConsumerRecord {
   const value = encoding === "json" ? storedJson(members, "value") : (record.value as string);
   const headers = record.headers as [string, string | null][];
   const keyBase64 = key_b64 !== undefined;
+  const schemaError = record.schema_fault ?? record.key_schema_fault;
   return consumerRecordOf(topic, record.partition, {
     offset,
     timestampMs,
@@ -123,6 +125,6 @@ function recordOf(topic: string, text: string): ConsumerRecord {
     headers,
     value: tombstone ? null : value,
     encoding,
-    ...addedFields(members, "key"),
+    ...definedFields({ keyJson: members.get("key_json"), schemaError, version: record.version }),
   });
 }

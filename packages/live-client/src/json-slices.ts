@@ -7,58 +7,46 @@
 /** Up to this length, with its quotes, JavaScript engines copy a slice instead of pointing into the text. */
 const COPIED_CHARS_MAX = 14;
 
+const QUOTE = 34;
+const COMMA = 44;
+
 /** Reads the value that begins at `at`, and returns the index after it. */
 type ReadValue = (at: number) => number;
 
 /** Maps each property name of the object at `at` to its raw JSON value. */
 export function memberSlices(text: string, at: number): Map<string, string> {
   const members = new Map<string, string>();
-  readMembers(text, at, members);
+  readMembers(text, at, (name, from) => {
+    const to = skipValue(text, from);
+    members.set(name, text.slice(from, to));
+    return to;
+  });
   return members;
 }
 
-/**
- * The `memberSlices` of an object, and of each object in its array `listName`, such as a frame and its records. It
- * scans the text once, where slicing level by level would scan it three times.
- */
-export function listSlices(text: string, listName: string) {
-  const members = new Map<string, string>();
-  const items: Map<string, string>[] = [];
-  const readItem: ReadValue = (at) => readMembers(text, at, items[items.push(new Map()) - 1]!);
-  readMembers(text, 0, members, (name, at) =>
-    name === listName ? readItems(text, at, readItem) : skipValue(text, at),
-  );
-  return { members, items };
-}
-
-/** Returns the index after the object. */
-function readMembers(
-  text: string,
-  at: number,
-  members: Map<string, string>,
-  read?: (name: string, at: number) => number,
-): number {
+/** `read` returns the index after a member's value, and this function the index after the object. */
+export function readMembers(text: string, at: number, read: (name: string, at: number) => number): number {
   let i = skipSpace(text, skipSpace(text, at) + 1);
-  while (text[i] === '"') {
+  while (text.charCodeAt(i) === QUOTE) {
     const nameEnd = skipString(text, i);
-    const name = parseSlice(text.slice(i, nameEnd)) as string;
+    const name = text.slice(i + 1, nameEnd - 1);
     const from = skipSpace(text, skipSpace(text, nameEnd) + 1);
-    const to = read?.(name, from) ?? skipValue(text, from);
-    members.set(name, text.slice(from, to));
-    i = skipSpace(text, to);
-    if (text[i] !== ",") break;
+    i = skipSpace(text, read(name.includes("\\") ? (JSON.parse(`"${name}"`) as string) : name, from));
+    if (text.charCodeAt(i) !== COMMA) break;
     i = skipSpace(text, i + 1);
   }
   return i + 1;
 }
 
-/** As `JSON.parse`, whose call costs more than a plain name or number does to convert. An absent member is null. */
+/** As `JSON.parse`, whose call costs more than a short string or a number does to convert. An absent member is null. */
 export function parseSlice(json: string | undefined): unknown {
   if (json === undefined) return null;
   const first = json.charCodeAt(0);
   if (first >= 48 && first <= 57) return Number(json);
   // A longer slice would keep its whole frame in memory.
-  return first === 34 && json.length <= COPIED_CHARS_MAX && !json.includes("\\") ? json.slice(1, -1) : JSON.parse(json);
+  return first === QUOTE && json.length <= COPIED_CHARS_MAX && !json.includes("\\")
+    ? json.slice(1, -1)
+    : JSON.parse(json);
 }
 
 /** Raw texts of the items of the array that begins at `at`. */
@@ -73,7 +61,7 @@ export function itemSlices(text: string, at: number): string[] {
 }
 
 /** Returns the index after the array. */
-function readItems(text: string, at: number, read: ReadValue): number {
+export function readItems(text: string, at: number, read: ReadValue): number {
   let i = skipSpace(text, skipSpace(text, at) + 1);
   while (i < text.length && text[i] !== "]") {
     i = skipSpace(text, read(i));
@@ -85,12 +73,13 @@ function readItems(text: string, at: number, read: ReadValue): number {
 
 /** Index after the value that begins at `at`; always beyond `at`. */
 export function skipValue(text: string, at: number): number {
-  if (text[at] === '"') return skipString(text, at);
-  if (text[at] === "{" || text[at] === "[") return skipNested(text, at);
+  const first = text.charCodeAt(at);
+  if (first === QUOTE) return skipString(text, at);
+  if (first === 123 || first === 91) return skipNested(text, at);
   let i = at + 1;
   for (; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    if (code === 44 || code === 93 || code === 125 || code <= 32) break;
+    if (code === COMMA || code === 93 || code === 125 || code <= 32) break;
   }
   return i;
 }
@@ -112,7 +101,7 @@ function skipNested(text: string, at: number): number {
   let i = at;
   while (i < text.length) {
     const code = text.charCodeAt(i);
-    if (code === 34) {
+    if (code === QUOTE) {
       i = skipString(text, i);
       continue;
     }

@@ -28,7 +28,7 @@ async function subscribe(options: Partial<RecordsRequest> = {}) {
 }
 
 test("the sub frame has exactly the requested options", async () => {
-  const plain = { t: "sub", id: 1, topics: ["a"], credit: { records: 500, bytes: 2 ** 20 } };
+  const plain = { t: "sub", id: 1, topics: ["a"], credit: { records: 2_000, bytes: 2 ** 20 } };
   expect((await subscribe()).sub).toEqual(plain);
   const same = { partitions: [1], from: "-5", isolation: "committed", preview: 9, filter: { key: "k" } } as const;
   const { sub } = await subscribe({ ...same, maxWaitMs: 7, valueFormat: "schema" });

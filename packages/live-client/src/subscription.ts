@@ -18,7 +18,10 @@ import type { RecordBatch } from "./tail-record.ts";
 import { TopicFreshness } from "./topic-freshness.ts";
 import { WorkQueue } from "./work-queue.ts";
 
-const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
+/** Several of the server's largest messages, so that it prepares the next while the handler processes one. */
+const DEFAULT_CREDIT = { records: 2_000, bytes: 1_048_576 };
+/** A member must finish the records that it has received before it can hand over their partitions. */
+const DEFAULT_GROUP_CREDIT = { ...DEFAULT_CREDIT, records: 500 };
 const NO_CREDIT = { records: 0, bytes: 0 };
 
 /** A subscription's handle on its connection. */
@@ -87,7 +90,7 @@ export abstract class Subscription<
       if (!isCurrent()) return;
       this.advance(topic, next);
       if (number === this.#batchesReceived) this.#sampleQueue(0);
-      const { credit = DEFAULT_CREDIT, autoCredit = true } = this.request;
+      const { credit = this.#defaultCredit, autoCredit = true } = this.request;
       const owed = { records: this.#owed.records + records.length, bytes: this.#owed.bytes + chars };
       const isDue = owed.records * 2 >= credit.records || owed.bytes * 2 >= credit.bytes;
       this.#owed = isDue ? NO_CREDIT : owed;
@@ -144,6 +147,10 @@ export abstract class Subscription<
     for (const [topic, freshness] of this.#freshness)
       if (freshness.isUnavailable) this.interrupt([topic]);
       else if (this.request.wantsProgress && this.channel.isLate?.()) freshness.behind ??= "lagging";
+  }
+
+  get #defaultCredit() {
+    return "group" in this.request ? DEFAULT_GROUP_CREDIT : DEFAULT_CREDIT;
   }
 
   #freshnessOf(topic: string): TopicFreshness {
@@ -209,7 +216,7 @@ export abstract class Subscription<
     this.#queueDelay = new Lateness();
     const {
       topics,
-      credit = DEFAULT_CREDIT,
+      credit = this.#defaultCredit,
       isolation,
       maxWaitMs,
       preview,

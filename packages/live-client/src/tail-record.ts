@@ -1,8 +1,6 @@
 import { parseValue, type ReadRecord, SENDER_HEADER } from "@vitrine/api";
 import type { ConsumerRecord } from "./browser-types.ts";
-import { definedFields } from "./defined-fields.ts";
-import { listSlices, parseSlice } from "./json-slices.ts";
-import { storedJson } from "./stored-json.ts";
+import { parseSlice, readItems, readMembers, skipValue } from "./json-slices.ts";
 
 /** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
 export interface TailRecord {
@@ -37,14 +35,23 @@ export interface RecordBatch {
   readonly logStart: number | null;
 }
 
-/** Parses a `records` frame without parsing the record values. */
+type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+
+/** Parses a `records` frame in one scan, without parsing the record values. */
 export function parseRecordsFrame(text: string): RecordBatch {
-  const { members: frame, items } = listSlices(text, "r");
+  const frame = new Map<string, string>();
+  const records: TailRecord[] = [];
+  readMembers(text, 0, (name, from) => {
+    if (name === "r") return readItems(text, from, (at) => readRecord(text, at, records));
+    const to = skipValue(text, from);
+    frame.set(name, text.slice(from, to));
+    return to;
+  });
   const field = (name: string) => parseSlice(frame.get(name));
   return {
     topic: field("topic") as string | null,
     partition: field("p") as number,
-    records: items.map(parseRecord),
+    records,
     next: field("next") as string,
     highWatermark: field("hw") as number,
     lag: field("lag") as number,
@@ -52,30 +59,51 @@ export function parseRecordsFrame(text: string): RecordBatch {
   };
 }
 
-function parseRecord(members: ReadonlyMap<string, string>): TailRecord {
-  const field = (name: string) => parseSlice(members.get(name));
-  const encoding = (field("enc") as TailRecord["encoding"] | null) ?? "json";
-  const tombstone = field("tomb") === true;
-  const keyBase64 = members.has("k_b64");
-  return {
-    offset: field("o") as number,
-    timestampMs: field("ts") as number,
-    key: field(keyBase64 ? "k_b64" : "k") as string | null,
-    keyBase64,
-    ...addedFields(members, "k"),
-    headers: (field("h") as [string, string | null][] | null) ?? [],
-    value: tombstone ? null : encoding === "json" ? storedJson(members, "v") : (field("v") as string),
-    encoding,
-    fullBytes: field("size") as number | null,
-    schema: field("schema") as TailRecord["schema"],
+/** Appends the record at `at` to `records`, and returns the index after it. */
+function readRecord(text: string, at: number, records: TailRecord[]): number {
+  const record: Writable<TailRecord> = {
+    offset: 0,
+    timestampMs: 0,
+    key: null,
+    keyBase64: false,
+    headers: [],
+    value: null,
+    encoding: "json",
+    fullBytes: null,
+    schema: null,
   };
+  let valueJson = "null";
+  /** Present if the frame cannot preserve the stored text of a JSON value. */
+  let storedText: string | undefined;
+  let isTombstone = false;
+  const end = readMembers(text, at, (name, from) => {
+    const to = skipValue(text, from);
+    const json = text.slice(from, to);
+    if (name === "v") valueJson = json;
+    else if (name === "k_json") record.keyJson = json;
+    else if (name === "text") storedText = parseSlice(json) as string;
+    else if (name === "tomb") isTombstone = json === "true";
+    else setField(record, name, parseSlice(json) as never);
+    return to;
+  });
+  if (!isTombstone)
+    record.value = record.encoding === "json" ? (storedText ?? valueJson) : (parseSlice(valueJson) as string);
+  records.push(record);
+  return end;
 }
 
-/** The fields that a record has only on request. `keyName` is `k` in frames and `key` in JSON responses. */
-export function addedFields(members: ReadonlyMap<string, string>, keyName: string) {
-  const text = (name: string) => (members.has(name) ? (JSON.parse(members.get(name)!) as string) : undefined);
-  const schemaError = text("schema_fault") ?? text(`${keyName}_schema_fault`);
-  return definedFields({ keyJson: members.get(`${keyName}_json`), schemaError, version: text("version") });
+function setField(record: Writable<TailRecord>, name: string, value: never): void {
+  if (name === "o") record.offset = value;
+  else if (name === "ts") record.timestampMs = value;
+  else if (name === "k") record.key = value;
+  else if (name === "version") record.version = value;
+  else if (name === "h") record.headers = value;
+  else if (name === "enc") record.encoding = value;
+  else if (name === "k_b64") [record.key, record.keyBase64] = [value, true];
+  else if (name === "size") record.fullBytes = value;
+  else if (name === "schema") record.schema = value;
+  else if (name === "schema_fault") record.schemaError = value;
+  else if (name === "k_schema_fault") record.schemaError ??= value;
 }
 
 /** The record as pages get it, with its value parsed. */
@@ -86,8 +114,22 @@ export function consumerRecordOf(
 ): ConsumerRecord {
   const { offset, timestampMs, key, keyBase64, headers, value: text, encoding, keyJson, schemaError, version } = record;
   const value: unknown = text !== null && encoding === "json" ? parseValue(text) : text;
-  const parsed = { topic, partition, offset, timestampMs, key, keyBase64, headers, value, text, encoding };
-  const sender = headers.find(([name]) => name === SENDER_HEADER)?.[1] || undefined;
-  const decodedKey: unknown = keyJson && parseValue(keyJson);
-  return Object.assign(parsed, definedFields({ sender, version, decodedKey, schemaError }));
+  const parsed: Writable<ConsumerRecord> = {
+    topic,
+    partition,
+    offset,
+    timestampMs,
+    key,
+    keyBase64,
+    headers,
+    value,
+    text,
+    encoding,
+  };
+  const sender = headers.find(([name]) => name === SENDER_HEADER)?.[1];
+  if (sender) parsed.sender = sender;
+  if (version !== undefined) parsed.version = version;
+  if (keyJson !== undefined) parsed.decodedKey = parseValue(keyJson);
+  if (schemaError !== undefined) parsed.schemaError = schemaError;
+  return parsed;
 }

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Backoff, parseRecordsFrame, sseEvents } from "../src/index.ts";
-import { itemSlices, listSlices, memberSlices } from "../src/json-slices.ts";
+import { itemSlices, memberSlices } from "../src/json-slices.ts";
 
 const spaced = (value: unknown) => fc.constantFrom(JSON.stringify(value), JSON.stringify(value, null, 1));
 
@@ -28,14 +28,16 @@ test("properties and items are sliced correctly, whatever their strings contain"
   );
 });
 
-test("an object's list of objects is sliced as it is level by level", async () => {
-  const object = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 2 }));
-  const frame = fc.record({ before: object, r: fc.array(object), after: fc.jsonValue({ maxDepth: 2 }) });
+test("a frame's values are sliced as they are level by level", async () => {
+  const json = fc.jsonValue({ maxDepth: 2 });
+  const record = fc.record({ before: json, v: json, k: fc.string(), after: json });
+  const frame = fc.record({ before: json, r: fc.array(record), next: fc.string() });
   await fc.assert(
     fc.property(frame.chain(spaced), (text) => {
       const members = memberSlices(text, 0);
       const items = itemSlices(members.get("r")!, 0).map((item) => memberSlices(item, 0));
-      expect(listSlices(text, "r")).toEqual({ members, items });
+      const records = items.map((item) => ({ key: JSON.parse(item.get("k")!) as string, value: item.get("v") }));
+      expect(parseRecordsFrame(text)).toMatchObject({ records, next: JSON.parse(members.get("next")!) as string });
     }),
   );
 });
@@ -45,7 +47,7 @@ test("scanning invalid JSON terminates", async () => {
     fc.property(fc.string({ unit: fc.constantFrom("{", "}", "[", "]", '"', "\\", ",", ":", "a", " ") }), (text) => {
       try {
         memberSlices(text, 0);
-        listSlices(`{"r":${text}`, "r");
+        parseRecordsFrame(`{"r":${text}`);
       } catch (error) {
         expect(error).toBeInstanceOf(SyntaxError);
       }
