@@ -1,5 +1,7 @@
 /** `produce` and `consume` with more records than one request holds, and with events between their requests. */
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterApi } from "@vitrine/app-server/cluster-api";
@@ -89,6 +91,23 @@ test("after a lost response, its records are unconfirmed, and those that were re
   const [written = 0, unconfirmed = 0, ...later] = sizes;
   expect(totals).toMatchObject({ exitCode: 3, written, unconfirmed, rejected: 0, last_line: written + unconfirmed });
   expect(later).toEqual([]);
+});
+
+test("while the cluster restarts, a batch of which nothing was written is sent again", async () => {
+  const problem = { type: "/problems/stopping", title: "Stopping", status: 503, detail: "stopping", retriable: true };
+  await using stopping = createServer((socket) => socket.resetAndDestroy());
+  await once(stopping.listen(0, "127.0.0.1"), "listening");
+  const outages: Send[] = [
+    () => Promise.resolve(Response.json({ ...problem, side_effects: "none" }, { status: 503 })),
+    (_, request) => sendRequest(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`, request),
+  ];
+  const lines = numbered(3);
+  const totals = await produced("restarting", lines, {}, (address, request) => {
+    const outage = request.body === undefined ? undefined : outages.shift();
+    return (outage ?? sendRequest)(address, request);
+  });
+  expect(totals).toMatchObject({ exitCode: 0, written: 3, rejected: 0, unconfirmed: 0 });
+  expect((await consumed("restarting")).stdout).toBe(textOf(lines));
 });
 
 test("a server of 0.6.0, which continues after a rejected record, gets no further batch", async () => {

@@ -42,6 +42,8 @@ export function warn(message: string): void {
   process.stderr.write(`vitrine: ${escapeText(message)}\n`);
 }
 
+export const warnOfRetry = ({ message }: Error): void => warn(`${message.replace(/\.$/, "")}. Retrying.`);
+
 let signalExitCode: number | null = null;
 
 /** Replaces the default handling of Ctrl-C, so that a command can finish its current step and clean up. */

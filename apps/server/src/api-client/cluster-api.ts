@@ -6,7 +6,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { RetryPeriod, setRunningTimeout } from "@vitrine/core/running-time";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
-import { type HttpResponse, type Send, sendRequest } from "./send-request.ts";
+import { type HttpResponse, type Send, sendRequest, UnsentError } from "./send-request.ts";
 
 export interface ClusterLocation {
   /** Includes any path prefix; has no trailing slash and no `/v1`. */
@@ -20,6 +20,7 @@ export interface ClusterLocation {
 
 interface RequestOptions extends Pick<CallOptions, "query" | "json" | "body" | "contentType" | "signal"> {
   readonly headers?: Readonly<Record<string, string>>;
+  readonly awaitsContinue?: boolean;
   /** How long to wait for the response, and then for each part of its body. */
   readonly timeoutMs?: number;
 }
@@ -90,7 +91,7 @@ export class ClusterApi {
   async request(
     method: string,
     path: string,
-    { query, json, timeoutMs = TIMEOUT_MS, ...options }: RequestOptions = {},
+    { query, json, timeoutMs = TIMEOUT_MS, awaitsContinue = false, ...options }: RequestOptions = {},
   ): Promise<{ readonly headers: HttpResponse["headers"]; readonly chunks: readonly Uint8Array[] }> {
     const body = json === undefined ? options.body : JSON.stringify(json);
     const content = body === undefined ? {} : { "content-type": options.contentType ?? JSON_TYPE };
@@ -103,7 +104,13 @@ export class ClusterApi {
     let response: HttpResponse;
     try {
       const url = `${this.location.url}/v1${path}${queryText(query)}`;
-      response = await this.#send(url, { method, headers, signal, ...(body !== undefined && { body }) });
+      response = await this.#send(url, {
+        method,
+        headers,
+        signal,
+        awaitsContinue,
+        ...(body !== undefined && { body }),
+      });
       for await (const chunk of response.body ?? []) {
         chunks.push(chunk);
         cancelTimer();
@@ -111,7 +118,9 @@ export class ClusterApi {
       }
     } catch (error) {
       options.signal?.throwIfAborted();
-      throw this.#failure(noResponse(method, path), path, causeOf(timeout.signal.reason ?? error));
+      const cause = causeOf(timeout.signal.reason ?? error);
+      const unsent = error instanceof UnsentError && { side_effects: "none" as const };
+      throw this.#failure({ ...noResponse(method, path), ...unsent }, path, cause);
     } finally {
       cancelTimer();
     }
@@ -221,12 +230,14 @@ interface RetryOptions {
   readonly onRetry?: (error: ApiError) => void;
   /** Another HTTP status to treat as transient. */
   readonly alsoOn?: number;
+  /** If false, the request is repeated only after an attempt that is known to have changed nothing. */
+  readonly isIdempotent?: boolean;
 }
 
-/** Repeats an idempotent request while it fails with a transient error. */
+/** Repeats a request while it fails with a transient error. */
 export async function retrying<Result>(
   request: () => Promise<Result>,
-  { signal, onRetry, alsoOn = -1 }: RetryOptions = {},
+  { signal, onRetry, alsoOn = -1, isIdempotent = true }: RetryOptions = {},
 ): Promise<Result> {
   const period = new RetryPeriod(RETRY_FOR_MS);
   for (;;) {
@@ -234,6 +245,7 @@ export async function retrying<Result>(
       return await request();
     } catch (error) {
       if (!(error instanceof ApiError) || (error.problem.status !== alsoOn && !isTransient(error))) throw error;
+      if (!isIdempotent && error.problem.side_effects !== "none") throw error;
       if (!period.hasStarted) onRetry?.(error);
       if (!period.allowsRetry()) throw error;
       await delay(RETRY_PAUSE_MS, undefined, signal === undefined ? {} : { signal });

@@ -9,7 +9,12 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array<ArrayBuffer>;
   readonly signal?: AbortSignal;
+  /** Holds the body back until the server asks for it, so that a server that is stopping gives an `UnsentError`. */
+  readonly awaitsContinue?: boolean;
 }
+
+/** The request failed before its body was sent, so it has had no effect. */
+export class UnsentError extends Error {}
 
 export interface HttpResponse extends Pick<Response, "ok" | "status" | "text"> {
   readonly headers: Pick<Headers, "get">;
@@ -20,11 +25,13 @@ export interface HttpResponse extends Pick<Response, "ok" | "status" | "text"> {
 export type Send = (url: string, request: HttpRequest) => Promise<HttpResponse>;
 
 const CONNECT_TIMEOUT_MS = 10_000;
+/** An old proxy may never ask for the body. */
+const CONTINUE_TIMEOUT_MS = 5_000;
 
 /** Follows no redirects. The body of the response must be read, or the signal aborted, to release the connection. */
 export async function sendRequest(
   url: string,
-  { method = "GET", headers: given, body, signal }: HttpRequest,
+  { method = "GET", headers: given, body, signal, awaitsContinue = false }: HttpRequest,
   tls: RequestOptions = {},
 ): Promise<HttpResponse> {
   const { protocol, hostname } = new URL(url);
@@ -34,6 +41,7 @@ export async function sendRequest(
     "accept-encoding": isLoopback(hostname) ? "identity" : "gzip",
     // Node does not add it to a DELETE.
     ...(body !== undefined && { "content-length": Buffer.byteLength(body) }),
+    ...(awaitsContinue && { expect: "100-continue" }),
   };
   // An import would run every getter of the module, and one of them loads `fetch`.
   const http = protocol === "https:" ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
@@ -42,7 +50,14 @@ export async function sendRequest(
     request.on("timeout", () => {
       if (request.socket?.connecting === true) request.destroy(new Error("the connection timed out"));
     });
-    request.on("error", reject).end(body);
+    request.on("error", (cause) => reject(request.writableEnded ? cause : new UnsentError(cause.message, { cause })));
+    const sendBody = () => void (request.writableEnded || request.destroyed || request.end(body));
+    if (!awaitsContinue) return sendBody();
+    const timer = setTimeout(sendBody, CONTINUE_TIMEOUT_MS);
+    request
+      .on("continue", sendBody)
+      .on("response", sendBody)
+      .on("close", () => clearTimeout(timer));
   });
   const status = response.statusCode!;
   const stream = response.headers["content-encoding"] === "gzip" ? decompressed(response) : response;

@@ -3,9 +3,9 @@ import type { MemberRecordsReply } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import { ApiError, groupPath, hasStatus, isTransient, retrying } from "@vitrine/app-server/cluster-api";
 import { EXIT } from "@vitrine/app-server/command-error";
-import { warn } from "../run-command.ts";
+import { warn, warnOfRetry } from "../run-command.ts";
 import { parseReply } from "./consumed-record.ts";
-import { type ReadPlan, recreatedError, warnOfDeleted, warnOfRetry } from "./read-partitions.ts";
+import { type ReadPlan, recreatedError, warnOfDeleted } from "./read-partitions.ts";
 
 /** The gateway is the actual member. If this process is killed, it leaves the group after this time. */
 const MAX_POLL_INTERVAL_MS = 45_000;

@@ -6,7 +6,7 @@ import { RetryPeriod } from "@vitrine/core/running-time";
 import type { CallOptions } from "@vitrine/live-client";
 import { ApiError, type ClusterApi, RETRY_FOR_MS, retrying, topicPath } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
-import { warn } from "../run-command.ts";
+import { warn, warnOfRetry } from "../run-command.ts";
 import { parseReply } from "./consumed-record.ts";
 import { BACKLOG_RECORDS_MIN, copyValues, PAGE_BYTES } from "./copy-values.ts";
 import type { RecordPrinter } from "./record-printer.ts";
@@ -26,8 +26,6 @@ type Positions = Omit<ReadReply, "records">;
 /** Keeps the request's address short. */
 const PARTITIONS_PER_READ_MAX = 500;
 const UNAVAILABLE_PAUSE_MS = 250;
-
-export const warnOfRetry = ({ message }: ApiError): void => warn(`${message.replace(/\.$/, "")}. Retrying.`);
 
 export async function readPartitions(
   plan: ReadPlan,

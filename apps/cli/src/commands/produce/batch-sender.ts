@@ -3,11 +3,14 @@
  *
  * Only one request is in flight, so records keep their order, and nothing is sent after a failure. The records that are
  * added meanwhile become the next batch. No timer delays a record.
+ *
+ * A stream cannot have an idempotency key. So during an outage, a batch is sent again only if none of it was written.
  */
 import type { ProduceReply, ReceiptLine } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
 import { type CallOptions, receiptsOfFailure, recordsUpToFailure } from "@vitrine/live-client";
-import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-server/cluster-api";
+import { ApiError, type ClusterApi, problemText, retrying, topicPath } from "@vitrine/app-server/cluster-api";
+import { isAbort, warnOfRetry } from "../run-command.ts";
 import { Batch, type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 
 /**
@@ -122,7 +125,7 @@ export class BatchSender {
     const startMs = performance.now();
     let count = batch.lines.length;
     try {
-      await this.#post(batch).then(
+      await this.#deliver(batch).then(
         ({ taken = count, offsets, errors = [] }) => {
           totals.written += taken;
           for (const { partition, last_offset } of offsets) this.lastOffsets.set(partition, last_offset);
@@ -147,12 +150,24 @@ export class BatchSender {
     return totals.written - before.written === batch.lines.length;
   }
 
+  /** An interruption between two attempts leaves the batch with the error of the first. */
+  async #deliver(batch: Batch): Promise<Summary> {
+    let outage: unknown;
+    const onRetry = (error: ApiError) => warnOfRetry((outage = error));
+    try {
+      return await retrying(() => this.#post(batch), { signal: this.#options.signal, onRetry, isIdempotent: false });
+    } catch (error) {
+      throw isAbort(error) ? outage : error;
+    }
+  }
+
   #post({ form, isLarge, body }: Batch): Promise<Summary> {
     const post = (route: string, contentType: string, query: CallOptions["query"] = {}) =>
       this.#api.json<Summary>("POST", `${this.#path}/${route}`, {
         body,
         contentType,
         headers: PREFER,
+        awaitsContinue: true,
         query: { ...this.#options.query, ...query },
       });
     if (form === "value") return post("values", "application/octet-stream", { split: "lines" });
