@@ -2,7 +2,7 @@
 import { anyLineBreak, CR, LF, RecordSplitter } from "../lines.ts";
 import { FileError, orFileError, recordTooLarge } from "./file-error.ts";
 import type { FileReader } from "./file-reader.ts";
-import { rejectNul, UTF8, Utf8Converter } from "./text.ts";
+import { rejectNul, Utf8Converter, utf8Error } from "./text.ts";
 
 /** A line of this many times the limit ends the file, because it may be endless. */
 const SKIP_FACTOR = 64;
@@ -80,8 +80,7 @@ export class LineReader implements FileReader<FileLine> {
       if (format === "ndjson") rejectDocument(bytes, line);
       this.#isFirst = false;
     }
-    const text = format === "lines" ? orFileError(() => UTF8.decode(bytes, line)) : null;
-    items.push(text instanceof FileError ? text : { line, bytes });
+    items.push((format === "lines" ? utf8Error(bytes, line) : null) ?? { line, bytes });
   }
 
   #tooLarge(line: number): FileError {

@@ -51,6 +51,17 @@ export class StrictDecoder {
 
 export const UTF8 = new StrictDecoder(null);
 
+type BufferModule = { readonly isUtf8: (bytes: Uint8Array) => boolean };
+const { process } = globalThis as { process?: { getBuiltinModule?: (id: "node:buffer") => BufferModule } };
+/** Validates without building a string. Browsers have no such function. */
+const isUtf8 = process?.getBuiltinModule?.("node:buffer").isUtf8;
+
+/** Null if the line is valid UTF-8. */
+export function utf8Error(bytes: Uint8Array, line: number): FileError | null {
+  if (isUtf8?.(bytes) === true) return null;
+  return orFileError(() => void UTF8.decode(bytes, line)) ?? null;
+}
+
 /** Converts a stream to UTF-8 without a byte order mark. UTF-8 passes through, so its reader must validate it. */
 export class Utf8Converter {
   #decoder: StrictDecoder;
