@@ -177,3 +177,11 @@ test("base64 needs no padding, but a last character that completes no byte is re
   expect(values).toEqual(["", "a", "a", "ab", "abc"]);
   for (const text of ["Y", "hello", "YWJjZ=="]) expect(rejection(`{"value_b64":"${text}"}`).status).toBe(422);
 });
+
+test.each(["plain", '{"a":"顧\\""}', "\\", '\\\\"', '"then\nanother\u0001escape'])(
+  "the text %j keeps its bytes",
+  (text) => {
+    const { record } = parseRecordLine(Buffer.from(JSON.stringify({ key: text, value_text: text })), NOW);
+    expect([record.key, record.value]).toEqual([Buffer.from(text), Buffer.from(text)]);
+  },
+);

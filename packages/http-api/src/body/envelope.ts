@@ -29,7 +29,7 @@ export interface Envelope {
    * The JSON text of `key`, for a key schema. Null if the key was sent as `key_b64`, and absent if the envelope has no
    * key.
    */
-  readonly keyJson?: Uint8Array | null;
+  readonly keyJson?: Uint8Array | null | undefined;
   /** The value was sent as bytes, so the topic's schema does not encode it. */
   readonly isRawValue?: boolean;
 }
@@ -153,12 +153,16 @@ function readEnvelope(bytes: Uint8Array, span: Span, pointer: string, known: rea
 }
 
 function envelopeOf(read: EnvelopeReader, now: number, pointer: string): Envelope {
+  const [key, value, headers, ownMs] = [read.key(), read.value(), read.headers(), read.timestampMs()];
   return {
-    record: { key: read.key(), value: read.value(), headers: read.headers(), ...read.timestamp(now) },
+    record:
+      ownMs === null
+        ? { key, value, headers, timestampMs: now }
+        : { key, value, headers, timestampMs: ownMs, hasOwnTimestamp: true },
     partition: read.partition(),
     pointer,
     isRawValue: read.isRawValue(),
-    ...read.keyJson(),
+    keyJson: read.keyJson(),
   };
 }
 
@@ -183,10 +187,10 @@ class EnvelopeReader {
     return this.#isString(plain) ? this.#textBytes(plain) : this.#raw(plain);
   }
 
-  keyJson(): Pick<Envelope, "keyJson"> {
+  keyJson(): Envelope["keyJson"] {
     const plain = this.#members.get("key");
-    if (plain === undefined) return this.#members.has("key_b64") ? { keyJson: null } : {};
-    return this.#isLiteral(plain, "null") ? {} : { keyJson: this.#raw(plain) };
+    if (plain === undefined) return this.#members.has("key_b64") ? null : undefined;
+    return this.#isLiteral(plain, "null") ? undefined : this.#raw(plain);
   }
 
   isRawValue(): boolean {
@@ -248,14 +252,14 @@ class EnvelopeReader {
     return headers;
   }
 
-  timestamp(now: number): Pick<NewRecord, "timestampMs" | "hasOwnTimestamp"> {
+  timestampMs(): number | null {
     const span = this.#members.get("timestamp");
-    if (span === undefined || this.#isLiteral(span, "null")) return { timestampMs: now };
+    if (span === undefined || this.#isLiteral(span, "null")) return null;
     const text = this.#isString(span) ? this.#text(span) : this.#ascii(span);
     const ms = /^\d{1,16}$/.test(text) ? Number(text) : this.#isString(span) ? parseDateMs(text) : Number.NaN;
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw invalidEnvelope(`${this.#pointer}/timestamp`, "must be milliseconds since 1970 or an ISO 8601 time");
-    return { timestampMs: ms, hasOwnTimestamp: true };
+    return ms;
   }
 
   topic(): string {

@@ -340,8 +340,20 @@ function isAt(bytes: Uint8Array, start: number, length: number, wanted: Uint8Arr
 
 /** Decodes a string literal to UTF-8. Without escapes, it returns a view of the input. */
 export function decodeBytes(bytes: Uint8Array, start: number, end: number): Uint8Array {
-  const text = bytes.subarray(start + 1, end - 1);
-  return text.includes(BACKSLASH) ? Buffer.from(decodeString(bytes, start, end)) : text;
+  const last = end - 1;
+  let at = start + 1;
+  while (at < last && bytes[at] !== BACKSLASH) at++;
+  if (at === last) return bytes.subarray(start + 1, last);
+  const text = Buffer.allocUnsafe(last - start);
+  let length = 0;
+  for (at = start + 1; at < last; at++) {
+    let byte = bytes[at]!;
+    // JSON inside a string has many escaped quotes, which need only lose their backslash.
+    if (byte === BACKSLASH && (byte = bytes[++at]!) !== QUOTE && byte !== BACKSLASH)
+      return Buffer.from(decodeString(bytes, start, end));
+    text[length++] = byte;
+  }
+  return text.subarray(0, length);
 }
 
 /** The 1-based line and column of a byte. Columns count bytes. */
