@@ -1,4 +1,5 @@
 /** Encodes a topic's keys and values with their schemas, as serializers do, and decodes them to JSON. */
+import type { Cells } from "@vitrine/formats/cells";
 import type { Unfinished } from "@vitrine/formats/budget";
 import { type Frame, framed, frameOf, type RecordPart, withHeader } from "@vitrine/formats/frame";
 import type { EditableValue } from "@vitrine/formats/schema";
@@ -49,8 +50,8 @@ export interface ValueWriter {
   encode(jsons: readonly string[]): Promise<readonly Encoded[]>;
   /** The inverse of `decodeForEdit`. */
   encodeEdited(edited: readonly EditableValue[]): Promise<readonly Encoded[]>;
-  /** From CSV rows or key cells, as JSON whose members are all strings; the schema gives their types. */
-  encodeCells(jsons: readonly string[], infers: boolean): Promise<readonly Encoded[]>;
+  /** From CSV rows or key cells. The schema gives their types. */
+  encodeCells(rows: readonly Cells["row"][], infers: boolean): Promise<readonly Encoded[]>;
   /** For a record that names its schema in a header: splits framed bytes into that header and the rest. */
   withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
 }
@@ -141,8 +142,8 @@ export class SchemaValues {
           ? schemaWork.run({ ...work, task: "encode" }, jsons).then(frame)
           : encodeEdited(jsons.map((text) => ({ text, message }))),
       encodeEdited,
-      encodeCells(jsons, infers) {
-        const cells = jsons.map((json) => ({ json, message, infers }));
+      encodeCells(rows, infers) {
+        const cells = rows.map((row) => ({ row, message, infers }));
         return schemaWork.run({ ...work, task: "encodeCells" }, cells).then(frame);
       },
       withHeader: (bytes) => withHeader(bytes, guid, schema.type),

@@ -182,3 +182,16 @@ test("a backlog is decoded, and a record in it that cannot be decoded fails the 
     stderr: expect.stringContaining("Cannot decode partition 0, offset 300"),
   });
 });
+
+test("CSV cells get the types of the topic's schema", async () => {
+  await create("_schemas");
+  await create("prices");
+  const fields = Object.entries({ zip: "string", count: "long", price: ["null", "double"] });
+  const schema = { type: "record", name: "Price", fields: fields.map(([name, type]) => ({ name, type })) };
+  await registry.call("POST", "/subjects/prices-value/versions", { schema: JSON.stringify(schema) });
+  const rows = ["price;zip;count", '1.249,5;"0""7";9007199254740993', ";12;+07"];
+  await produced("prices", rows, { format: "csv", schema: "latest", types: "price:decimal-comma" });
+  expect((await consumed("prices", { decode: true })).stdout).toBe(
+    textOf(['{"zip":"0\\"7","count":9007199254740993,"price":1249.5}', '{"zip":"12","count":7,"price":null}']),
+  );
+});

@@ -13,8 +13,12 @@ function schemaOf(type: SchemaType, source: unknown): ParsedSchema {
 const avroRecord = (fields: Record<string, unknown>) => {
   return { type: "record", name: "Row", fields: Object.entries(fields).map(([name, type]) => ({ name, type })) };
 };
+const rowOf = (cells: unknown) =>
+  typeof cells === "string"
+    ? cells
+    : { names: Array.isArray(cells) ? null : Object.keys(cells!), cells: Object.values(cells!) as string[] };
 const typed = (schema: ParsedSchema, cells: unknown, { infers = false, message = null as string | null } = {}) =>
-  JSON.parse(typedCells(schema, { json: JSON.stringify(cells), message, infers })) as unknown;
+  JSON.parse(typedCells(schema, { row: rowOf(cells), message, infers })) as unknown;
 
 const ROWS = {
   AVRO: avroRecord({

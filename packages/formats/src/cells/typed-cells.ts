@@ -1,6 +1,7 @@
 /** CSV cells are text. The schema decides which JSON value each one is (SR29). */
 import { AvroSchema } from "../avro/avro-schema.ts";
-import { inferredCellJson } from "../files/csv/numbers.ts";
+import type { CellRow } from "../files/csv/csv-table.ts";
+import { inferredCellJson, PLAIN_NUMBER } from "../files/csv/numbers.ts";
 import { JsonSchemaText } from "../json-schema/json-schema.ts";
 import type { ProtobufSchema } from "../protobuf/protobuf-schema.ts";
 import type { ParsedSchema } from "../schema.ts";
@@ -10,8 +11,8 @@ import { jsonColumns } from "./json-columns.ts";
 import { protobufColumns } from "./protobuf-columns.ts";
 
 export interface Cells {
-  /** JSON text: an object or array of strings for a row, or one string for a key. */
-  readonly json: string;
+  /** A row, or the one cell of a key. */
+  readonly row: CellRow | string;
   /** Protobuf: the message's full name; null: the first of the file. */
   readonly message: string | null;
   /** Where the schema allows a string and also a number or boolean, a cell that spells one becomes one. */
@@ -19,40 +20,57 @@ export interface Cells {
 }
 
 /** The JSON text of the value. A cell that is not of its type stays a string, so that encoding reports it. */
-export function typedCells(schema: ParsedSchema, { json, message, infers }: Cells): string {
+export function typedCells(schema: ParsedSchema, { row, message, infers }: Cells): string {
   const columns = knownColumns(schema, message);
-  const cells = JSON.parse(json) as string | readonly string[] | Readonly<Record<string, string>>;
-  const object = (entries: readonly (readonly [string, string])[]) => {
-    let members = "";
-    for (const [name, text] of entries) {
-      const value = typed(text, columns.kindsOf(name), infers);
-      if (value !== null) members += `${members && ","}${JSON.stringify(name)}:${value}`;
-    }
-    return `{${members}}`;
-  };
-  if (typeof cells === "string") {
-    const [only, second] = columns.names;
-    if (only !== undefined && second === undefined && !isContainer(cells)) return object([[only, cells]]);
-    return typed(cells, columns.kindsOf(null), infers) ?? '""';
+  if (typeof row === "string") {
+    if (columns.names.length === 1 && !isContainer(row))
+      return typedCells(schema, { row: { names: columns.names, cells: [row] }, message, infers });
+    return typed(row, columns.kindsOf(null), infers) ?? '""';
   }
-  if (!Array.isArray(cells)) return object(Object.entries(cells));
-  return `[${(cells as readonly string[]).map((text, at) => typed(text, columns.kindsOf(at), infers) ?? '""').join(",")}]`;
+  const { names, cells } = row;
+  if (names === null) return `[${cells.map((text, at) => typed(text, columns.kindsOf(at), infers) ?? '""').join()}]`;
+  const members = columns.membersOf(names);
+  let json = "";
+  for (let at = 0; at < members.length; at++) {
+    const { prefix, kinds } = members[at]!;
+    const value = typed(cells[at]!, kinds, infers);
+    if (value !== null) json += (json && ",") + prefix + value;
+  }
+  return `{${json}}`;
+}
+
+interface Member {
+  /** The JSON before the value, such as `"name":`. */
+  readonly prefix: string;
+  readonly kinds: readonly CellKind[];
+}
+
+interface KnownColumns extends Columns {
+  readonly message: string | null;
+  membersOf(names: readonly string[]): readonly Member[];
 }
 
 /** The rows of a file ask about the same columns, and each answer takes a search of the schema. */
-const latestColumns = new WeakMap<ParsedSchema, Columns & { readonly message: string | null }>();
+const latestColumns = new WeakMap<ParsedSchema, KnownColumns>();
 
-function knownColumns(schema: ParsedSchema, message: string | null): Columns {
+function knownColumns(schema: ParsedSchema, message: string | null): KnownColumns {
   const latest = latestColumns.get(schema);
   if (latest?.message === message) return latest;
   const columns = columnsOf(schema, message);
-  const names = new Set(columns.names);
-  const known = new Map<string, readonly CellKind[]>();
-  const search = (column: string | number | null) => columns.kindsOf(column);
-  const kindsOf: Columns["kindsOf"] = (column) =>
-    typeof column === "string" && names.has(column) ? known.getOrInsertComputed(column, search) : search(column);
-  latestColumns.set(schema, { names: columns.names, kindsOf, message });
-  return { names: columns.names, kindsOf };
+  const declared = new Set(columns.names);
+  const members = new Map<string, Member>();
+  const headers = new WeakMap<readonly string[], readonly Member[]>();
+  const memberOf = (name: string) => ({ prefix: `${JSON.stringify(name)}:`, kinds: columns.kindsOf(name) });
+  const search = (names: readonly string[]) =>
+    names.map((name) => (declared.has(name) ? members.getOrInsertComputed(name, memberOf) : memberOf(name)));
+  const known: KnownColumns = {
+    names: columns.names,
+    kindsOf: (column) => columns.kindsOf(column),
+    message,
+    membersOf: (names) => headers.getOrInsertComputed(names, search),
+  };
+  latestColumns.set(schema, known);
+  return known;
 }
 
 function columnsOf(schema: ParsedSchema, message: string | null): Columns {
@@ -73,6 +91,7 @@ function typed(text: string, kinds: readonly CellKind[], infers: boolean): strin
     return isNumber || isBoolean ? text.toLowerCase() : JSON.stringify(text);
   }
   if (text === "") return kinds.includes("null") ? "null" : null;
+  if (kinds.includes("number") && PLAIN_NUMBER.test(text)) return text;
   const number = kinds.includes("number") ? NUMBER.exec(text) : null;
   if (number !== null) {
     const [, minus = "", whole = "", fraction = "", exponent = ""] = number;

@@ -164,11 +164,12 @@ function identityOf(request: FastifyRequest): CallerIdentity | null {
   return writeIdentity(request.headers, request.principal);
 }
 
+/** `csvSchemas`: those for which the rows of a CSV body are read, so that the same ones encode them. */
 async function produceStreamed<Piece>(
   exchange: { request: WriteRequest; reply: FastifyReply },
   options: WriteOptions,
   source: StreamSource<Piece>,
-  isCsv = false,
+  csvSchemas?: SchemaParts,
 ) {
   if (options.condition !== undefined)
     rejectCondition("a condition applies to one record, not to a stream", "send it as application/json, without split");
@@ -182,7 +183,7 @@ async function produceStreamed<Piece>(
   const { query, context, services } = exchange.request;
   const known = await topicToWrite(exchange.request, options);
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
-  const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
+  const withSchema = await withSchemaOf(context, topic.name, query, csvSchemas);
   const write = { topic, options, isBuffered: query.split === "array" };
   if (withSchema === null) return produceStream(context, services.producer, exchange, { ...write, source });
   return produceStream(context, services.producer, exchange, { ...write, source: encodeEach(source, withSchema) });
@@ -201,7 +202,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
   const rows = isEvent(request.headers)
     ? null
     : csvSource(type, withOwnSchemas(request.query, own), options, recordBytes);
-  if (rows !== null) return produceStreamed({ request, reply }, options, await rows, true);
+  if (rows !== null) return produceStreamed({ request, reply }, options, await rows, own);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   const given = await readWholeBody(request, limits);
@@ -390,16 +391,17 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
   const identity = identityOf(request);
-  const withKey = ({ record, partition, ...rest }: Envelope): Envelope => ({
-    ...rest,
-    record: record.key === null && options.key !== null ? { ...record, key: options.key } : record,
-    partition: partition ?? options.partition,
-  });
+  const withKey = (envelope: Envelope): Envelope => {
+    if (options.key === null && options.partition === null) return envelope;
+    const { record, partition } = envelope;
+    const key = record.key ?? options.key;
+    return { ...envelope, record: { ...record, key }, partition: partition ?? options.partition };
+  };
   const { recordBytes } = limits;
   const found = request.services.schemasOf(request.params.topic);
   const own = found instanceof Promise ? await found : found;
   const rows = csvSource(type, withOwnSchemas(request.query, own), options, recordBytes);
-  if (rows !== null) return produceStreamed({ request, reply }, options, await rows, true);
+  if (rows !== null) return produceStreamed({ request, reply }, options, await rows, own);
   const source = envelopeSource({ type, recordBytes }, withKey);
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   if (!JSON_TYPES.has(type.name))

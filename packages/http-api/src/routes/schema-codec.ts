@@ -1,6 +1,7 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply, rejectRequest, throwProblem } from "@vitrine/api";
+import type { CellRow } from "@vitrine/formats/csv";
 import { bodyMemory, jsonExpansion, PAGES } from "@vitrine/http-server";
 import { onTopic } from "../access/permissions.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
@@ -63,7 +64,7 @@ export const schemaCodecRoutes: FastifyPluginAsyncTypebox = async (app) => {
         });
         const encoded = cellTypes
           ? await writer.encodeCells(
-              group.map(([, { text }]) => text),
+              group.map(([, { text }]) => cellsOf(text)),
               cellTypes === "infer",
             )
           : await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
@@ -82,6 +83,12 @@ export const schemaCodecRoutes: FastifyPluginAsyncTypebox = async (app) => {
     },
   });
 };
+
+function cellsOf(text: string): CellRow | string {
+  const cells = JSON.parse(text) as string | readonly string[] | Readonly<Record<string, string>>;
+  if (typeof cells === "string") return cells;
+  return { names: Array.isArray(cells) ? null : Object.keys(cells), cells: Object.values(cells) };
+}
 
 function isCells(text: string): boolean {
   // The text was only a string in the body. Its objects are garbage at once, so it just has to fit.

@@ -69,9 +69,10 @@ async function loadCsvSource(
   return {
     splitter,
     parse(piece, timestampMs) {
-      const row = valid(piece);
-      const keyBytes = row.key === null ? null : Buffer.from(row.key);
-      return { record: { key: keyBytes, value: Buffer.from(row.json), headers: NO_HEADERS, timestampMs }, partition };
+      const { key: keyText, value: row } = valid(piece);
+      const value = typeof row === "string" ? Buffer.from(row) : null;
+      const record = { key: keyText === null ? null : Buffer.from(keyText), value, headers: NO_HEADERS, timestampMs };
+      return typeof row === "string" ? { record, partition } : { record, partition, row };
     },
   };
 }

@@ -2,6 +2,7 @@
  * The schema registry interface that the HTTP API uses. Values are JSON over HTTP and are stored in the serializers'
  * wire format.
  */
+import type { CellRow } from "@vitrine/formats/csv";
 import type { Identity } from "@vitrine/http-server";
 import type { DecodeReply } from "@vitrine/api";
 
@@ -34,8 +35,8 @@ export interface ValueWriter {
   encodeEdited(
     edited: readonly { readonly text: string; readonly message: string | null }[],
   ): Promise<readonly Encoded[]>;
-  /** CSV rows or key cells, as JSON whose members are all strings; the schema gives their types. */
-  encodeCells(jsons: readonly string[], infers: boolean): Promise<readonly Encoded[]>;
+  /** CSV rows or key cells. The schema gives their types. */
+  encodeCells(rows: readonly (CellRow | string)[], infers: boolean): Promise<readonly Encoded[]>;
   /** For a record that names its schema in a header: splits encoded bytes into that header and the rest. */
   withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
 }

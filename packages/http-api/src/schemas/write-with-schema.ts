@@ -5,6 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem, ProblemError, rejectRequest, throwProblem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS, schemaIdHeader } from "@vitrine/core";
+import type { CellRow } from "@vitrine/formats/csv";
 import { type NewRecord, recordTimeMs } from "@vitrine/kafka-client";
 import type { AddressedEnvelope, Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
@@ -15,7 +16,7 @@ import type { Encoded, RecordPart, SchemaParts, SchemaValues, ValueWriter, Write
 
 const QUOTE = 0x22;
 
-type Given = Pick<Envelope, "record" | "keyJson" | "isRawValue">;
+type Given = Pick<Envelope, "record" | "keyJson" | "isRawValue"> & { readonly row?: CellRow };
 
 /** Returns one result per record. Null keys and values stay null. */
 export type WithSchema = (records: readonly Given[]) => Promise<readonly (NewRecord | ProblemError)[]>;
@@ -35,14 +36,14 @@ export function withOwnSchemas<Query extends SchemaQuery>(query: Query, own: Sch
   return { ...query, ...(schema !== false && { schema }), ...(keySchema !== false && { key_schema: keySchema }) };
 }
 
-/** null: no schema applies. `isCsv`: the values are rows whose cells are all strings. */
+/** null: no schema applies. `csvSchemas`: the records are CSV rows, which were read for these schemas. */
 export async function withSchemaOf(
   { schemas, schemasOf }: Pick<RequestContext, "schemas" | "schemasOf">,
   topic: string,
   query: SchemaQuery & Pick<ValuesQuery, "types">,
-  isCsv = false,
+  csvSchemas?: SchemaParts,
 ): Promise<WithSchema | null> {
-  const own = await schemasOf(topic);
+  const own = csvSchemas ?? (await schemasOf(topic));
   if (!usesSchema(query, own)) return null;
   const applied = withOwnSchemas(query, own);
   const open = (part: RecordPart, prefix: "" | "key_") => {
@@ -60,10 +61,11 @@ export async function withSchemaOf(
   };
   const infers = query.types === "infer";
   const keyInputOf = query.key_schema === undefined ? ownKeyInput : keyInput;
-  const valueInputOf = ({ record, isRawValue }: Given) =>
-    query.schema === undefined && (isRawValue === true || isEncoded(record, "value"))
-      ? null
-      : inputOf(record.value, isCsv);
+  const valueInputOf = ({ record, isRawValue, row }: Given): Input => {
+    if (row !== undefined) return { row };
+    const isBytes = query.schema === undefined && (isRawValue === true || isEncoded(record, "value"));
+    return isBytes ? null : inputOf(record.value);
+  };
   const encodePart = async (part: RecordPart, records: readonly Given[], toInput: (given: Given) => Input) => {
     const inputs = writers[part] === null ? [] : records.map(toInput);
     if (inputs.every((input) => input === null)) return [];
@@ -74,7 +76,7 @@ export async function withSchemaOf(
     const problem = encodingProblem(part === "key" ? { ...fault, fault: `key: ${fault.fault}` } : fault);
     if ((part === "key" ? query.key_schema : query.schema) !== undefined) return new ProblemError(problem);
     const detail = `${fault.fault}, in the schema of ${topic}-${part}`;
-    const hint = isCsv
+    const hint = csvSchemas
       ? "correct the cell; for numbers such as 12,50, name the column's type as COLUMN:decimal-comma in types"
       : "send JSON that matches it, or bytes: value_b64, or raw=1";
     return new ProblemError({ ...problem, detail, hint });
@@ -100,21 +102,21 @@ function isEncoded(record: NewRecord, part: RecordPart): boolean {
 }
 
 /** null: there is nothing to encode. */
-type Input = { readonly json: string; readonly isCells: boolean } | { readonly fault: string } | null;
+type Input = { readonly json: string } | { readonly row: CellRow | string } | { readonly fault: string } | null;
 
-function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
+function inputOf(bytes: Uint8Array | null): Input {
   if (bytes === null) return null;
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const json = buffer.toString();
   // Invalid bytes become U+FFFD, so other text needs no check.
-  return json.includes("\ufffd") && !isUtf8(bytes) ? { fault: "the JSON is not valid UTF-8" } : { json, isCells };
+  return json.includes("\ufffd") && !isUtf8(bytes) ? { fault: "the JSON is not valid UTF-8" } : { json };
 }
 
 /** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */
 function keyInput({ record: { key }, keyJson }: Given): Input {
   if (keyJson === null) return { fault: "key_b64 is already encoded; send key as JSON, or omit key_schema" };
-  if (keyJson !== undefined) return inputOf(keyJson, false);
-  return key && { json: JSON.stringify(Buffer.from(key).toString()), isCells: true };
+  if (keyJson !== undefined) return inputOf(keyJson);
+  return key && { row: Buffer.from(key).toString() };
 }
 
 /** With the topic's own schema, a string is the same key in an envelope as in a URL or a filter (RM2). */
@@ -128,11 +130,11 @@ async function encodeInputs(
   inputs: readonly Input[],
   infers: boolean,
 ): Promise<(Encoded | null)[]> {
-  const [jsons, rows]: [string[], string[]] = [[], []];
-  for (const one of inputs) if (one !== null && "json" in one) (one.isCells ? rows : jsons).push(one.json);
+  const jsons = inputs.filter((one) => one !== null && "json" in one).map(({ json }) => json);
+  const rows = inputs.filter((one) => one !== null && "row" in one).map(({ row }) => row);
   const plain = (jsons.length === 0 ? [] : await writer.encode(jsons)).values();
   const cells = (rows.length === 0 ? [] : await writer.encodeCells(rows, infers)).values();
-  return inputs.map((one) => (one === null || "fault" in one ? one : (one.isCells ? cells : plain).next().value!));
+  return inputs.map((one) => (one === null || "fault" in one ? one : ("row" in one ? cells : plain).next().value!));
 }
 
 /** Deserializers prefer a schema id header to a prefix, so a record that has one gets its schema's GUID there. */

@@ -204,5 +204,9 @@ function isLarge({ schema, other, input }: Step): boolean {
 function sizeOf(input: unknown): number {
   if (typeof input === "string" || input instanceof Uint8Array) return input.length;
   if (typeof input !== "object" || input === null) return 0;
-  return Object.values(input).reduce((sum: number, member) => sum + sizeOf(member), 0);
+  if (Array.isArray(input)) return input.reduce((sum: number, member) => sum + sizeOf(member), 0);
+  // `Object.values` takes several times as long, and each row of a file is measured.
+  let size = 0;
+  for (const name in input) size += sizeOf((input as Record<string, unknown>)[name]);
+  return size;
 }

@@ -1,6 +1,14 @@
 /** Gives a whole CSV column one type, and converts its cells to JSON (RF7 to RF9). */
 import { FileError, lineName, type OptionSpelling, shown } from "../file-error.ts";
-import { booleanJson, hasLeadingZero, numberJson, resemblesCode, withoutSymbol } from "./numbers.ts";
+import {
+  booleanJson,
+  hasLeadingZero,
+  numberJson,
+  PLAIN_INTEGER,
+  PLAIN_NUMBER,
+  resemblesCode,
+  withoutSymbol,
+} from "./numbers.ts";
 
 /** The types that a user can name. */
 export const NAMED_TYPES = ["text", "number", "decimal-comma", "boolean"] as const;
@@ -15,9 +23,6 @@ export interface Cell {
   readonly text: string;
 }
 
-/** Cells that are their own JSON, which most numbers are. */
-const PLAIN_INTEGER = /^-?(?:0|[1-9]\d{0,17})$/;
-const PLAIN_NUMBER = /^-?(?:0|[1-9]\d{0,17})(?:\.\d+)?$/;
 /** What people put among numbers: `n/a`, `Total`, `#DIV/0!`, `(85.25)`, `$5` or `ca. 12`. Not a code such as `12a`. */
 const REMARK = /^(?:\P{Nd}*|#.*[!?]|[-−(<>~≈]?\p{Sc}?\s?-?\p{Nd}[\p{Nd}\s.,．]*[-)%\p{Sc}]?|\p{Ll}+\.? [\d.,]+)$/u;
 

@@ -4,7 +4,7 @@ import { FileError, orFileError, recordTooLarge } from "../file-error.ts";
 import type { FileReader } from "../file-reader.ts";
 import { UTF8, Utf8Converter, withoutMark } from "../text.ts";
 import { QUOTE_FIX, rowBreak } from "./cells.ts";
-import { CsvTable } from "./csv-table.ts";
+import { type CellRow, CsvTable } from "./csv-table.ts";
 import { declaredSeparator, isBlankRow, quotingBelow, type SyntaxOptions } from "./header.ts";
 
 /** The first rows, up to either limit, determine the types. */
@@ -34,15 +34,25 @@ class CsvRecord {
   readonly lastLine: number;
   /** The key column's cell as it is written. Null if that is empty. */
   readonly key: string | null;
-  readonly json: string;
+  /** JSON text, or the input of the schema if there is one. */
+  readonly value: string | CellRow;
   readonly cells: readonly string[];
 
-  constructor({ line, lastLine }: Row, key: string | null, json: string, cells: readonly string[]) {
+  constructor({ line, lastLine }: Row, key: string | null, value: string | CellRow, cells: readonly string[]) {
     this.line = line;
     this.lastLine = lastLine;
     this.key = key;
-    this.json = json;
+    this.value = value;
     this.cells = cells;
+  }
+
+  /** With a schema, all cells are strings. */
+  get json(): string {
+    if (typeof this.value === "string") return this.value;
+    const { names, cells } = this.value;
+    const texts = cells.map((cell) => JSON.stringify(cell));
+    if (names === null) return `[${texts.join()}]`;
+    return `{${names.map((name, at) => `${JSON.stringify(name)}:${texts[at]!}`).join()}}`;
   }
 }
 
@@ -178,6 +188,7 @@ export class CsvReader implements FileReader<CsvRecord> {
     const cells = row.text === "\x1a" ? null : table.cells(row);
     if (cells === null) return;
     const key = this.#keyAt === -1 ? null : cells[this.#keyAt] || null;
-    this.#items.push(new CsvRecord(row, key, table.json(cells, row), cells));
+    const value = this.#options.hasSchema ? table.schemaRow(cells, row.line) : table.json(cells, row);
+    this.#items.push(new CsvRecord(row, key, value, cells));
   }
 }

@@ -27,6 +27,13 @@ export interface TableOptions extends SyntaxOptions {
   readonly skipsInvalidRows?: boolean;
 }
 
+/** The input of a schema. */
+export interface CellRow {
+  /** Null without a header. The rows of a file share this array. */
+  readonly names: readonly string[] | null;
+  readonly cells: readonly string[];
+}
+
 export class CsvTable {
   /** Without a header: "1", "2" and so on. */
   readonly names: readonly string[];
@@ -109,15 +116,12 @@ export class CsvTable {
 
   /** Throws if a cell does not have its column's type. */
   json(cells: readonly string[], { line, text }: TextRow): string {
-    const { hasHeader, hasSchema } = this.#options;
-    const texts = hasSchema ? this.#schemaCells(cells, line) : null;
     // One test of the row costs much less than `JSON.stringify` for each of its strings.
     const isPlain = !ESCAPED_IN_JSON.test(text);
     let json = "";
     for (let at = 0; at < cells.length; at++)
-      json +=
-        this.#prefixes[at]! + (texts ? JSON.stringify(texts[at]) : this.#columns[at]!.json(cells[at]!, line, isPlain));
-    return json + (hasHeader ? "}" : "]");
+      json += this.#prefixes[at]! + this.#columns[at]!.json(cells[at]!, line, isPlain);
+    return json + (this.#options.hasHeader ? "}" : "]");
   }
 
   cellJson(column: number, cell: string, line: number | null): string {
@@ -125,12 +129,13 @@ export class CsvTable {
   }
 
   /** A schema reads plain numbers only, so `1.249,5` becomes `1249.5` in a column that is named a number. */
-  #schemaCells(cells: readonly string[], line: number | null): string[] {
-    return cells.map((cell, at) => {
+  schemaRow(cells: readonly string[], line: number | null): CellRow {
+    const texts = cells.map((cell, at) => {
       const column = this.#columns[at]!;
       const isNumber = (column.type === "number" || column.type === "decimal-comma") && !isEmptyCell(cell);
       return isNumber ? column.json(cell, line) : cell;
     });
+    return { names: this.#options.hasHeader ? this.names : null, cells: texts };
   }
 
   /** An invalid row says nothing about the types. It fails when it is read. */

@@ -1,5 +1,9 @@
 /** Reads the numbers in CSV cells as JSON text, which keeps all their digits (RF7). */
 
+/** Cells that are their own JSON, which most numbers are. */
+export const PLAIN_INTEGER = /^-?(?:0|[1-9]\d{0,17})$/;
+export const PLAIN_NUMBER = /^-?(?:0|[1-9]\d{0,17})(?:\.\d+)?$/;
+
 /** A plain space does not group digits, because phone numbers have those too. */
 const SPACES = "\u00a0\u202f'’";
 

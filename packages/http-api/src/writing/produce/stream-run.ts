@@ -5,6 +5,7 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { IncomingMessage } from "node:http";
 import { expectedProblem, httpProblem, problemOf } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
+import type { CellRow } from "@vitrine/formats/csv";
 import { withReleases } from "@vitrine/formats/files";
 import { bodyMemory } from "@vitrine/http-server";
 import { pageWriteCheck } from "../../access/key-limit.ts";
@@ -336,8 +337,8 @@ export interface StreamWrite<Piece> {
 /** How one body becomes records. */
 export interface StreamSource<Piece> {
   readonly splitter: BodySplitter<Piece>;
-  /** Throws a `ProblemError` for an invalid record. */
-  readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null };
+  /** Throws a `ProblemError` for an invalid record. One with a `row` gets its value from `encodeEach`. */
+  readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null; row?: CellRow };
   /** UP3: lines of a log do not depend on each other, and their shipper cannot send the rest of a batch again. */
   readonly continuesAfterInvalid?: boolean;
 }
