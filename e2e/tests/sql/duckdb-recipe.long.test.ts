@@ -142,7 +142,7 @@ describeWith(findPython(), "the DuckDB recipe", ({ program }) => {
     expect(Object.values(JSON.parse(stdout) as object)).toEqual(TYPED.map(([, , expected]) => expected));
     expect(stderr).toBe("");
     await runSql(cluster, `INSERT INTO typed (id, c4) VALUES (3, 1${"0".repeat(40)}.0)`);
-    await expect(run("SELECT sum(c4) FROM typed")).rejects.toThrow("C4 needs 41 digits");
+    await expect(run("SELECT sum(c4) FROM typed")).rejects.toThrow(/C4 needs 41 digits/);
     const sum = await run(
       "SELECT sum(c0) = 0.3 AS a, hour(max(c13)::TIMESTAMPTZ AT TIME ZONE 'Asia/Tokyo') b FROM typed",
     );

@@ -51,7 +51,9 @@ export async function sendRequest(
       if (request.socket?.connecting === true) request.destroy(new Error("the connection timed out"));
     });
     request.on("error", (cause) => reject(request.writableEnded ? cause : new UnsentError(cause.message, { cause })));
-    const sendBody = () => void (request.writableEnded || request.destroyed || request.end(body));
+    const sendBody = () => {
+      if (!request.writableEnded && !request.destroyed) request.end(body);
+    };
     if (!awaitsContinue) return sendBody();
     const timer = setTimeout(sendBody, CONTINUE_TIMEOUT_MS);
     request

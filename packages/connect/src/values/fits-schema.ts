@@ -1,4 +1,5 @@
 /** Checks whether a value already matches its schema, so that it needs no conversion or copy. Most records do. */
+import { ownValue } from "@vitrine/core";
 import type { ConnectValue, Schema } from "../plugin/schema.ts";
 import { isList, isMembers } from "./json-value.ts";
 import { isJsonNumber, shortestFloat32 } from "./numbers.ts";
@@ -55,7 +56,7 @@ function fitsFields(
   let at = 0;
   for (const name in value) {
     const wanted = fields[at++];
-    if (wanted?.field !== name || !fitsSchema(wanted.schema, value[name], keepsNull)) return false;
+    if (wanted?.field !== name || !fitsSchema(wanted.schema, ownValue(value, name), keepsNull)) return false;
   }
   return at === fields.length;
 }

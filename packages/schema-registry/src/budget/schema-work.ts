@@ -3,6 +3,7 @@
  * short slices, so it needs no thread. A step that overruns its slice is interrupted and moves to a worker thread.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { ownValue } from "@vitrine/core";
 import { BUSY, type Unfinished } from "@vitrine/formats/budget";
 import { runSteps, SLICE_MS, type Step } from "./run-steps.ts";
 import { SlowThread } from "./slow-thread.ts";
@@ -207,6 +208,6 @@ function sizeOf(input: unknown): number {
   if (Array.isArray(input)) return input.reduce((sum: number, member) => sum + sizeOf(member), 0);
   // `Object.values` takes several times as long, and each row of a file is measured.
   let size = 0;
-  for (const name in input) size += sizeOf((input as Record<string, unknown>)[name]);
+  for (const name in input) size += sizeOf(ownValue(input as Record<string, unknown>, name));
   return size;
 }
