@@ -13,7 +13,7 @@ import { buildPersistent } from "../topology/build.ts";
 import type { BuildOptions } from "../topology/flows.ts";
 import { lateRowSettings } from "../topology/late-rows.ts";
 import { deadLetterTopicOf, exceptionHandlers, InvalidTimestamp } from "../topology/problems.ts";
-import { EXACTLY_ONCE_COMMIT_INTERVAL_MS, type Properties, streamsSettingsOf } from "./properties.ts";
+import { EXACTLY_ONCE_COMMIT_INTERVAL_MS, type Properties, streamsSettingsOf, usesTransactions } from "./properties.ts";
 import { NO_UPSTREAM, plansOf } from "./upstream-queries.ts";
 
 /** With the service id and a store's name, it must fit in a topic name. */
@@ -51,7 +51,7 @@ export async function futureMaxMsOf(
 /** It throws if the plan or a setting is invalid, and has no side effects until it is started. */
 export function createApplication(
   { engine, registry, stateDir, log }: ApplicationHost,
-  { id, applicationId, plan, defaulted }: QueryDefinition,
+  { id, applicationId, plan }: QueryDefinition,
   properties: Properties,
   { onProblem, joins, missingColumns, onFlaw }: Pick<BuildOptions, "onProblem" | "joins" | "missingColumns" | "onFlaw">,
   futureMaxMs?: number,
@@ -59,7 +59,10 @@ export function createApplication(
 ): KafkaStreams {
   const { commitIntervalMs, ...settings } = streamsSettingsOf(properties);
   // Streams has the same default, and lengthens it for a backlog only if it is not configured.
-  const isDefault = commitIntervalMs === EXACTLY_ONCE_COMMIT_INTERVAL_MS && defaulted?.includes("commit.interval.ms");
+  const isDefault =
+    usesTransactions(properties) &&
+    commitIntervalMs === EXACTLY_ONCE_COMMIT_INTERVAL_MS &&
+    !properties.isSet("commit.interval.ms");
   const config = configOnEngine(
     engine,
     {
