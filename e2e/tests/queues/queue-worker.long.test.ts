@@ -130,7 +130,8 @@ describe.concurrent("vitrine/queues", () => {
     const { queue, http, calls } = await createQueue("reserved");
     await calls.add(Array.from({ length: 600 }, (_, value) => ({ value })));
     const handler = ({ value }: { value: number }) => (value === 400 ? new Promise(() => {}) : undefined);
-    await using worker = testWorker<number>(queue, handler, { url, lockMs: HOUR_MS });
+    // The longest lock with which jobs are reserved.
+    await using worker = testWorker<number>(queue, handler, { url, lockMs: 60_000 });
     await http.expectState({ accepted: 400, in_flight: 1, waiting: 199 });
     await worker.until(() => worker.accepted.length === 400);
     expect(worker.accepted.map(({ value }) => value).toSorted((a, b) => a - b)).toEqual([...Array(400).keys()]);

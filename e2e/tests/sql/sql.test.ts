@@ -106,8 +106,8 @@ test("XC42 XQ10 every format fails for an incomplete result, and shows that an a
   const sorted = await post(cluster, "/sql/query-stream", { sql: sql.replace(";", " ORDER BY id;"), properties });
   expect(sorted.headers.get("vitrine-incomplete")).toBe("error");
   await sorted.text();
-  // The last of many rows fails after the headers were sent.
-  const late = "SELECT CAST(IF(EXPLODE(GENERATE_SERIES(1, 1500)) = 1500, 'x', '1') AS INT);";
+  // The last row fails after the headers were sent, because the server reads fewer than 2,000 rows ahead.
+  const late = "SELECT CAST(IF(EXPLODE(GENERATE_SERIES(1, 2500)) = 2500, 'x', '1') AS INT);";
   const sent = httpRequest(sorted.url, { method: "POST" }).end(JSON.stringify({ sql: late, properties }));
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   await once(response.resume(), "end");
