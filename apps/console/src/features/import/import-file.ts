@@ -32,6 +32,7 @@ export interface ImportReport {
   readonly progress: number;
   /** Records in the file, except skipped ones; complete once the check has finished. */
   readonly total: number;
+  readonly skipped: number;
   readonly written: number;
   readonly failures: readonly Failure[];
   /** Where the last processed record starts; 0 before the first batch. */
@@ -62,6 +63,7 @@ export async function importFile(
     phase: "checking",
     progress: 0,
     total: 0,
+    skipped: options.skip,
     written: 0,
     failures: [],
     lastLine: 0,

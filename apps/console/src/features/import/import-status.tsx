@@ -4,7 +4,7 @@ import type { Failure, ImportReport } from "./import-file.ts";
 
 /** Progress while the import runs, then what happened to every record (IM6). */
 export function ImportStatus({ report, topic }: { report: ImportReport; topic: string }) {
-  const { phase, progress, failures, error, resumeAt } = report;
+  const { phase, progress, failures, error, skipped, written, resumeAt } = report;
   return (
     <div className="flex flex-col gap-3">
       <p role="status" className="text-sm font-medium" data-testid="import-status" data-phase={phase}>
@@ -23,6 +23,8 @@ export function ImportStatus({ report, topic }: { report: ImportReport; topic: s
       {(phase === "failed" || phase === "stopped") && resumeAt > 0 && (
         <p className="text-sm text-ink-2" data-testid="import-resume">
           To continue without duplicates, import the file again with Skip records set to {resumeAt}.
+          {resumeAt > skipped + written &&
+            " That also skips some of the records listed below. Check them, and send the missing ones separately."}
         </p>
       )}
       {error !== null && (
