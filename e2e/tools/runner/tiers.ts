@@ -75,7 +75,6 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/protocol/test/fuzz.test.ts",
   "packages/protocol/test/rebuild-batch.test.ts",
   "packages/protocol/test/streams.test.ts",
-  "packages/queues/src/three-brokers.test.ts",
   "packages/raft/test/seeded.test.ts",
   "packages/replication/src/harness.test.ts",
   "packages/security/src/login-limiter.test.ts",

@@ -65,7 +65,7 @@ test("CN31 one full queue is polled during each write, and a failed write ends t
     return { partitions: new Int32Array(), offsets: new Float64Array() };
   });
   const full: SourceBatch = {
-    encoded: { ...encodeForTransfer([]), bytes: new Uint8Array(5 << 20) },
+    encoded: { ...encodeForTransfer([]), sizeBytes: 5 << 20 },
     offsets: [],
     read: 0,
   };

@@ -133,7 +133,7 @@ class FileSinkTask implements SinkTask {
     }
   }
 
-  /** Each line is encoded by itself: one character beyond Latin-1 would double the size of a joined string. */
+  /** Lines are encoded separately: one character beyond Latin-1 would double the size of a joined string. */
   #add(line: string | Uint8Array): void {
     const at = this.#sizeBytes;
     // A UTF-16 unit takes at most 3 bytes.

@@ -111,7 +111,7 @@ describe.each(["running", "stopped"])("copytruncate while the source is %s", (st
     }
   });
 
-  test("a copy is not read while its log goes on, nor afterwards if it has nothing new", async () => {
+  test("a copy is not read while its log continues, nor afterwards if it has nothing new", async () => {
     let source = await afterFirstLine();
     append("app.log", "2\n");
     await copyTruncate("app.log-1");
