@@ -61,7 +61,7 @@ export interface RecordsRequest {
   readonly partitions?: readonly number[];
   /** A cursor, earliest, latest (default), -N, or a time. Either one for all topics, or an object by topic. */
   readonly from?: string | Readonly<Record<string, string>>;
-  /** Window granted at the start; default 1 MiB and 2,000 records, or 500 in a group. */
+  /** Window granted at the start; default 1 MiB and 500 records, which grow to 2,000 outside a group. */
   readonly credit?: { readonly records: number; readonly bytes: number };
   /** Returns credit automatically after half of the window is processed. Default true. */
   readonly autoCredit?: boolean;

@@ -28,7 +28,7 @@ async function subscribe(options: Partial<RecordsRequest> = {}) {
 }
 
 test("the sub frame has exactly the requested options", async () => {
-  const plain = { t: "sub", id: 1, topics: ["a"], credit: { records: 2_000, bytes: 2 ** 20 } };
+  const plain = { t: "sub", id: 1, topics: ["a"], credit: { records: 500, bytes: 2 ** 20 } };
   expect((await subscribe()).sub).toEqual(plain);
   const same = { partitions: [1], from: "-5", isolation: "committed", preview: 9, filter: { key: "k" } } as const;
   const { sub } = await subscribe({ ...same, maxWaitMs: 7, valueFormat: "schema" });
@@ -72,6 +72,20 @@ test.each([
   }
   handle.credit(3, 4);
   expect(socket().take()).toEqual([{ t: "credit", id: 1, records: 3, bytes: 4 }]);
+});
+
+test.each([
+  [{}, 2_000],
+  [{ credit: { records: 500, bytes: 1e6 } }, 500],
+])("with %j, the window grows to %i records after a long backlog", async (options, grown) => {
+  await subscribe(options);
+  const granted: unknown[] = [];
+  for (let from = 0; from < 3_000; from += 500) {
+    const offsets = Array.from({ length: 500 }, (_, at) => from + at);
+    await socket().emit(recordsFrame(1, offsets));
+    granted.push(...socket().take());
+  }
+  expect(granted).toMatchObject([500, 500, 500, grown, 500, 500].map((records) => ({ t: "credit", records })));
 });
 
 test("a reconnect continues after the frames that had arrived, once they are processed (PC2)", async () => {

@@ -18,10 +18,13 @@ import type { RecordBatch } from "./tail-record.ts";
 import { TopicFreshness } from "./topic-freshness.ts";
 import { WorkQueue } from "./work-queue.ts";
 
-/** Several of the server's largest messages, so that it prepares the next while the handler processes one. */
-const DEFAULT_CREDIT = { records: 2_000, bytes: 1_048_576 };
-/** A member must finish the records that it has received before it can hand over their partitions. */
-const DEFAULT_GROUP_CREDIT = { ...DEFAULT_CREDIT, records: 500 };
+const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
+/**
+ * The default window grows to this size once so many records are processed. The server then prepares the next message
+ * while the handler processes one. It starts small, because a store may abandon a backlog after its first records. It
+ * stays small in a group, whose member must finish what it has received before it can hand over a partition.
+ */
+const GROWN_RECORDS = 2_000;
 const NO_CREDIT = { records: 0, bytes: 0 };
 
 /** A subscription's handle on its connection. */
@@ -57,6 +60,8 @@ export abstract class Subscription<
   readonly #topicIds = new Map<string, string>();
   /** The credit of processed records, which is returned once it reaches half of the window. */
   #owed = NO_CREDIT;
+  /** On this connection. */
+  #processedRecords = 0;
   #paused = false;
   /** By topic, on this connection. */
   readonly #freshness = new Map<string, TopicFreshness>();
@@ -90,8 +95,9 @@ export abstract class Subscription<
       if (!isCurrent()) return;
       this.advance(topic, next);
       if (number === this.#batchesReceived) this.#sampleQueue(0);
-      const { credit = this.#defaultCredit, autoCredit = true } = this.request;
-      const owed = { records: this.#owed.records + records.length, bytes: this.#owed.bytes + chars };
+      const { credit = DEFAULT_CREDIT, autoCredit = true } = this.request;
+      const growth = this.#growthAfter(records.length);
+      const owed = { records: this.#owed.records + records.length + growth, bytes: this.#owed.bytes + chars };
       const isDue = owed.records * 2 >= credit.records || owed.bytes * 2 >= credit.bytes;
       this.#owed = isDue ? NO_CREDIT : owed;
       if (isDue && autoCredit) this.credit(owed.records, owed.bytes);
@@ -149,8 +155,11 @@ export abstract class Subscription<
       else if (this.request.wantsProgress && this.channel.isLate?.()) freshness.behind ??= "lagging";
   }
 
-  get #defaultCredit() {
-    return "group" in this.request ? DEFAULT_GROUP_CREDIT : DEFAULT_CREDIT;
+  /** Counts processed records, and returns the additional credit that they earn. */
+  #growthAfter(count: number): number {
+    const canGrow = this.#processedRecords < GROWN_RECORDS && !this.request.credit && !("group" in this.request);
+    this.#processedRecords += count;
+    return canGrow && this.#processedRecords >= GROWN_RECORDS ? GROWN_RECORDS - DEFAULT_CREDIT.records : 0;
   }
 
   #freshnessOf(topic: string): TopicFreshness {
@@ -213,10 +222,11 @@ export abstract class Subscription<
     this.id = id;
     this.queue.restart();
     this.#owed = NO_CREDIT;
+    this.#processedRecords = 0;
     this.#queueDelay = new Lateness();
     const {
       topics,
-      credit = this.#defaultCredit,
+      credit = DEFAULT_CREDIT,
       isolation,
       maxWaitMs,
       preview,
