@@ -62,10 +62,11 @@ beforeAll(async () => {
   ]);
   const { schema_registry: registry, connect, ksql } = cluster.ready;
   await send(planter, "PUT", "/topics/planted-topic", { partitions: 1 });
+  // The first transaction has a deadline and creates its coordinator's topic, so it precedes the start of the services.
+  await send(planter, "POST", "/transactions:run", {
+    records: [{ topic: "planted-topic", value_b64: btoa('"planted-value"') }],
+  });
   await Promise.all([
-    send(planter, "POST", "/transactions:run", {
-      records: [{ topic: "planted-topic", value_b64: btoa('"planted-value"') }],
-    }),
     send(planter, "POST", "/groups/planted-group/members", { topics: ["planted-topic"], member: "planted-client" }),
     send(planter, "PUT", "/topics/planted-application-streams-status", { partitions: 1 }),
     send(planter, "PUT", "/queues/planted-queue", { topic: "planted-topic" }),
