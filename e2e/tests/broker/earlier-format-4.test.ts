@@ -1,4 +1,4 @@
-/** Data of 0.4.0 to 0.6.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
+/** Data of 0.4.0 to 0.7.0 (log format 4): two brokers after a shutdown or a kill, written by `stored-release.ts`. */
 import Database from "better-sqlite3";
 import { expect, test } from "vitest";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
@@ -51,6 +51,12 @@ test("the same and packed segments of 0.4.0, killed", () =>
 
 test("the same of 0.6.0, killed", () =>
   withStoredCluster("2027-01-05-killed", "2027-01-05T15:15:36Z", async (cluster) => {
+    await checkStoredState(cluster);
+    await checkArchive(cluster);
+  }));
+
+test("the same of 0.7.0, killed", () =>
+  withStoredCluster("2027-01-10-killed", "2027-01-10T05:28:46Z", async (cluster) => {
     await checkStoredState(cluster);
     await checkArchive(cluster);
   }));
