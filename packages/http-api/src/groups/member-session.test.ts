@@ -247,6 +247,23 @@ describe("polling", () => {
     expect([records, gaps.filter(({ partition }) => partition === 0)]).toMatchObject([["0:5"], [{ from: 1, to: 5 }]]);
   });
 
+  test("records that are deleted before a member's first commit are a gap (HM9)", async () => {
+    const { session, admin, write } = await startMember();
+    await poll(session);
+    await write("t", 0, 3);
+    await finish(admin.deleteRecords(at(0), 5));
+    const gaps: unknown[] = [];
+    const records: string[] = [];
+    // The other partition's records may come first.
+    while (!records.includes("0:5")) {
+      const polled = await finish(poll(session, { waitMs: 700 }));
+      gaps.push(...polled.gaps);
+      records.push(...polled.records);
+      await session.commit(null);
+    }
+    expect(gaps).toEqual([{ topic: "t", partition: 0, from: 0, to: 5, reason: "retention" }]);
+  });
+
   test("offsets outside the log are reported once as gaps, to a client that is still connected", async () => {
     const { admin, join } = await start();
     await finish(admin.alterOffsets("g", [at(0, 1), at(1, 9)]));

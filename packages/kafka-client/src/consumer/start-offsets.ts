@@ -57,7 +57,7 @@ export class StartOffsets {
    * unavailable.
    */
   async lookUp(
-    partitions: readonly TopicPartition[],
+    partitions: readonly (TopicPartition & { readonly start: Position | null })[],
     commit: (positions: readonly TopicPosition[]) => Promise<unknown>,
   ): Promise<TopicPosition[] | null> {
     const { groupId, offsetReset, wasRecreated } = this.#options;
@@ -74,6 +74,8 @@ export class StartOffsets {
         const row = committed.get(partitionId(at));
         if (await wasRecreated?.(at, topic.topicId, row)) positions.set(at.partition, { offset: 0, epoch: -1 });
         else if (row !== undefined) positions.set(at.partition, { offset: row.offset, epoch: row.leaderEpoch });
+        // The present log start would hide the records that were deleted since the previous lookup.
+        else if (at.start?.topic === topic.topicId) positions.set(at.partition, at.start);
       }
       const fresh = rows.map((at) => at.partition).filter((partition) => !positions.has(partition));
       for (const [partition, next] of [...positions, ...(await this.#firstOffsets(topic, fresh))])

@@ -101,8 +101,10 @@ export class ConsumerState {
     const state = this.get(request);
     const { step } = request;
     if (state?.step !== step) return;
-    if (response.type === "start") state.seek(response.position);
-    else if (response.type === "error") {
+    if (response.type === "start") {
+      state.start = response.position;
+      state.seek(response.position);
+    } else if (response.type === "error") {
       if (response.error === "OFFSET_OUT_OF_RANGE" && step.kind === "fetch") {
         state.step = { kind: "out-of-range", from: step.from };
         state.lastError = null;

@@ -26,6 +26,8 @@ export class PartitionState implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   position: Position | null = null;
+  /** The result of the last lookup of the committed offset. */
+  start: Position | null = null;
   step: Step = { kind: "committed" };
   /** The step of the fetch that is in flight. */
   fetching: Step | null = null;
