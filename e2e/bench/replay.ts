@@ -199,9 +199,12 @@ async function compareBacklog(
 ): Promise<BenchRow> {
   await using targets = await startTargets(3, options);
   const seconds = new Map<Target, number[]>(targets.all.map((target) => [target, []]));
+  // With acks=all, Apache Kafka replicates a connection's batches one at a time. On a slow machine, the last of 200,000
+  // batches then expire in kcat's queue. Only the reads are measured, and the warm-up waits for the followers.
+  const settings = ["acks=1", "linger.ms=10", `batch.size=${shape.batchBytes}`];
   for (const target of targets.all) {
     await createTopic(target, shape.name, { partitions: shape.partitions, replication: 3 });
-    await produce(target.bootstrapServers, shape.name, orders, ["linger.ms=10", `batch.size=${shape.batchBytes}`]);
+    await produce(target.bootstrapServers, shape.name, orders, settings);
   }
   for (let round = 0; round < BACKLOG_WARM_UP_ROUNDS + (options.repeat ?? ROUNDS); round++)
     for (const [{ name, bootstrapServers, pids }, all] of seconds) {
