@@ -359,6 +359,19 @@ describe("undeclared topics", () => {
       ['{"a":1,"b":null,"c":{},"d":9007199254740993}', '{"a":"x","d":0.5}'],
       "JSON: A STRING, B STRING, C MAP<STRING, STRING>, D STRING",
     ],
+    [
+      null,
+      ['{"a":12345678901234567.89,"b":1.000000000000000001,"c":1e400,"d":1e-400,"e":[3.3333333333333333]}'],
+      "JSON: A STRING, B STRING, C STRING, D STRING, E ARRAY<STRING>",
+    ],
+    [
+      null,
+      [
+        '{"a":0.10000000000000001,"b":0.30000000000000004,"c":1.500000000000000000,"d":1.0E300,"e":-0.0,"f":4.9E-324}',
+        '{"a":1.0000076293945312,"b":1.0000076293945313}',
+      ],
+      "JSON: A DOUBLE, B DOUBLE, C DOUBLE, D DOUBLE, E DOUBLE, F DOUBLE",
+    ],
     [hex("00000001"), ['{"id":1,"ID":2,"RowKey":3}'], "JSON: ROWKEY INTEGER, id BIGINT, ID BIGINT, rowkey BIGINT"],
     [hex("0000018c00000000"), ["[1]", "[]"], "JSON: ROWKEY BIGINT, ROWVAL ARRAY<BIGINT>"],
     [hex("ff"), ["12", "a line"], "KAFKA: ROWKEY BYTES, ROWVAL STRING"],

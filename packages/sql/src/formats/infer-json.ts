@@ -3,6 +3,7 @@ import { COLUMNS_MAX } from "../language/limits.ts";
 import { arrayType, BIGINT, BOOLEAN, DOUBLE, mapType, type SqlType, STRING, structType } from "../language/types.ts";
 import { isInteger64 } from "../values/bigint.ts";
 import { DATE_TEXT, isDateText } from "../values/time.ts";
+import { fitsDouble, isIntegerText } from "./double-digits.ts";
 import { withUpperCaseNames } from "./field-names.ts";
 
 /** Deeper values are read as JSON text. */
@@ -19,11 +20,8 @@ export function isJsonObject(json: unknown): json is object {
 
 function numberType(values: readonly unknown[]): SqlType {
   const texts = values.map((json) => JSON.stringify(json));
-  const integers = texts.filter((text) => /^-?\d+$/.test(text));
-  if (integers.length === texts.length && integers.every((text) => text.length <= 20 && isInteger64(BigInt(text))))
-    return BIGINT;
-  // A DOUBLE would change the digits of a long integer.
-  return integers.every((text) => Number.isSafeInteger(Number(text))) ? DOUBLE : STRING;
+  if (texts.every((text) => isIntegerText(text) && text.length <= 20 && isInteger64(BigInt(text)))) return BIGINT;
+  return texts.every(fitsDouble) ? DOUBLE : STRING;
 }
 
 function objectType(objects: readonly object[], depth: number): SqlType {

@@ -405,6 +405,21 @@ test("XQ8 widening keeps the digits of long integers", async () => {
   ]);
 });
 
+test("XQ8 widening keeps the digits of long fractions", async () => {
+  const early: Written[] = [
+    [null, '{"amount":0.25,"x":0.10000000000000001,"note":"a: 1.0000000000000000.1.2"}'],
+    [null, '{"amount":1.000000000000000001,"x":0.30000000000000004}'],
+  ];
+  await write("fractions", [...early, ...list(200, () => [null, { amount: 0.5, x: 0.5 }])]);
+  const { client } = startService(broker.engine, "fractions");
+  expect(await client.rows("SELECT amount, x FROM fractions LIMIT 2")).toEqual([
+    ["0.25", 0.1],
+    ["1.000000000000000001", 0.30000000000000004],
+  ]);
+  const total = "CAST(SUM(CAST(amount AS DECIMAL(30, 18))) AS STRING)";
+  expect(await client.rows(`SELECT ${total} FROM fractions`)).toEqual([["101.250000000000000001"]]);
+});
+
 test("XQ11 EXPLAIN shows a pull query, and a join as of each record's time on the whole key only", async () => {
   const { client } = startService(broker.engine, "explaining");
   const settings = "PARTITIONS=1, FORMAT='JSON', WINDOW_TYPE='TUMBLING', WINDOW_SIZE='1 HOUR'";

@@ -2,7 +2,7 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type Serde, StreamsError } from "@vitrine/streams";
-import { roundingTests, unsampledTests, widenLayout, withMissingFields } from "../formats/infer-wider.ts";
+import { roundingTest, unsampledTests, widenLayout, withMissingFields } from "../formats/infer-wider.ts";
 import { takeParsedString } from "../formats/json-reader.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { omittedField, unfitRecord, wantedFieldsOf, watchingFields } from "../formats/unsampled-records.ts";
@@ -188,7 +188,7 @@ function watchingOmitted(decodeNext: (queue: Queue) => Row | null, { source, wan
   };
 }
 
-/** The tests of whether an inferred DOUBLE has rounded an integer. Only large values are parsed again (XQ8). */
+/** The tests of whether an inferred DOUBLE has rounded a number. Only suspicious values are parsed again (XQ8). */
 function roundingChecksOf({ source, columns }: Pick<TopicScan, "source" | "columns">) {
   return columns.flatMap((column, slot) => {
     if (typeof column !== "number") return [];
@@ -197,11 +197,11 @@ function roundingChecksOf({ source, columns }: Pick<TopicScan, "source" | "colum
     if ((part === "key" ? source.keyFormat : source.valueFormat).name !== "JSON") return [];
     const fits = (bytes: string) =>
       isSameType(type, widenLayout(source, part, Buffer.from(bytes, "latin1")).columns[column]!.type);
-    return roundingTests(type).map((isLarge) => ({
-      name,
-      part,
-      isRounded: (row: Row, record: StoredRecord<string>) => isLarge(row[slot]!) && !fits(record[part]!),
-    }));
+    const mayBeRounded = roundingTest(type);
+    if (mayBeRounded === null) return [];
+    const isRounded = (row: Row, { [part]: json }: StoredRecord<string>) =>
+      mayBeRounded(row[slot]!, json!) && !fits(json!);
+    return [{ name, part, isRounded }];
   });
 }
 
@@ -263,7 +263,7 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
       for (const check of roundingChecks) {
         if (!check.isRounded(row, record)) continue;
         part = check.part;
-        throw new ValueError(`${check.name} has an integer that DOUBLE would round`);
+        throw new ValueError(`${check.name} has a number that DOUBLE would round`);
       }
       if (!isTable) return row;
       if (flaw !== undefined) onProblem(flawProblem(flaw, { topic, partition, offset }));
