@@ -154,7 +154,7 @@ describe("produce", () => {
     expect(JSON.parse(rejected.stdout)).toMatchObject(totals);
     expect(await stored("small")).toBe("a\n");
     const oversized = await run(["produce", "small"], `${"x".repeat(190)}\n`);
-    expect(oversized.stderr).toMatch(/line 1: .*more than max\.message\.bytes of the topic allows\n/);
+    expect(oversized.stderr).toMatch(/line 1: .*more than max\.message\.bytes of the topic allows; raise that setting/);
   });
 });
 

@@ -127,8 +127,10 @@ export function rejectedAfterUnknown(
 
 export function batchTooLarge(cluster: ClusterMetadata, delivery: Delivery, error: ErrorName, bytes: number): Failure {
   const { topic, partition } = delivery;
-  const detail = `the batch for ${topic.name}-${partition} has about ${bytes} bytes, more than max.message.bytes of the topic allows`;
   const maxMessageBytes = maxMessageBytesOf(cluster.topic(topic.name) ?? topic);
+  const detail =
+    `the batch for partition ${partition} of topic ${topic.name} has about ${bytes} bytes, more than ` +
+    "max.message.bytes of the topic allows; raise that setting, or write smaller records";
   return partitionFailure(cluster, delivery, error, detail, { reason: { kind: "batch-too-large" }, maxMessageBytes });
 }
 

@@ -154,7 +154,11 @@ export class Column {
       "column-type",
       line,
       `column ${shown(this.#name)} has ${kind}, but ${lineName(line)} has ${shown(text)}`,
-      (spell) => `correct or empty that cell, or read the column as strings with ${this.#spelled(spell, "text")}`,
+      // Joined files repeat their header, which `text` would import as a row.
+      (spell) =>
+        text === this.#name
+          ? "remove that line, which repeats the column names"
+          : `correct or empty that cell, or read the column as strings with ${this.#spelled(spell, "text")}`,
     );
   }
 

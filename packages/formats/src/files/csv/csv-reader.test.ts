@@ -187,6 +187,7 @@ test.each<[Partial<CsvOptions>, string[], RegExp]>([
   [{ types: "n:number" }, ["1.249", "007", "", "-$1,200"], /^1.249 7 null -1200$/],
   [{ types: "x:text,n:decimal-comma" }, ["1.249", "9,5"], /^1249 9.5$/],
   [{ types: "n:number" }, ["1", "x", "2"], /^1 column-type .*line 3 has "x"/],
+  [{}, ["1", "2", "\uFEFFn", "3"], /^column-type .*line 4 has "n".*remove that line/],
   [{ types: "n:boolean" }, ["TRUE", "1"], /^true column-type .*has booleans/],
   [{ types: "text" }, ["1", ""], /^"1" ""$/],
   [{ hasSchema: true }, ["1.5", "n/a", "2", ""], /^"1.5" "n\/a" "2" ""$/],
