@@ -418,6 +418,10 @@ test("XQ8 widening keeps the digits of long fractions", async () => {
   ]);
   const total = "CAST(SUM(CAST(amount AS DECIMAL(30, 18))) AS STRING)";
   expect(await client.rows(`SELECT ${total} FROM fractions`)).toEqual([["101.250000000000000001"]]);
+  // A push query cannot change its types.
+  await client.run("SET 'auto.offset.reset' = 'earliest'");
+  expect(await client.failure("SELECT amount FROM fractions EMIT CHANGES LIMIT 202")).toMatch(/AMOUNT .* would round/);
+  expect(await client.failure("SELECT x FROM fractions EMIT CHANGES LIMIT 202")).toBe("no error");
 });
 
 test("XQ11 EXPLAIN shows a pull query, and a join as of each record's time on the whole key only", async () => {

@@ -2,13 +2,13 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type Serde, StreamsError } from "@vitrine/streams";
-import { roundingTest, unsampledTests, widenLayout, withMissingFields } from "../formats/infer-wider.ts";
+import { unsampledTests, widenLayout, withMissingFields } from "../formats/infer-wider.ts";
 import { takeParsedString } from "../formats/json-reader.ts";
 import { prefetchSchemas } from "../formats/registry/schema-cache.ts";
 import { omittedField, unfitRecord, wantedFieldsOf, watchingFields } from "../formats/unsampled-records.ts";
-import { SqlError, ValueError } from "../language/errors.ts";
-import { isSameType } from "../language/types.ts";
+import { SqlError } from "../language/errors.ts";
 import { nullRow } from "../topology/flows.ts";
+import { withRoundingChecks } from "../topology/rounding-checks.ts";
 import { flawProblem, RowFlaws } from "../topology/row-flaws.ts";
 import { sourceRows, withEpochUnitChecks } from "../topology/source-rows.ts";
 import { type InputPartition, offsetsAtTime, TopicReader } from "../transient/topic-reader.ts";
@@ -188,23 +188,6 @@ function watchingOmitted(decodeNext: (queue: Queue) => Row | null, { source, wan
   };
 }
 
-/** The tests of whether an inferred DOUBLE has rounded a number. Only suspicious values are parsed again (XQ8). */
-function roundingChecksOf({ source, columns }: Pick<TopicScan, "source" | "columns">) {
-  return columns.flatMap((column, slot) => {
-    if (typeof column !== "number") return [];
-    const { name, type, role } = source.columns[column]!;
-    const part: "key" | "value" = role === "key" ? "key" : "value";
-    if ((part === "key" ? source.keyFormat : source.valueFormat).name !== "JSON") return [];
-    const fits = (bytes: string) =>
-      isSameType(type, widenLayout(source, part, Buffer.from(bytes, "latin1")).columns[column]!.type);
-    const mayBeRounded = roundingTest(type);
-    if (mayBeRounded === null) return [];
-    const isRounded = (row: Row, { [part]: json }: StoredRecord<string>) =>
-      mayBeRounded(row[slot]!, json!) && !fits(json!);
-    return [{ name, part, isRounded }];
-  });
-}
-
 /** The function takes a queue's next record, and sets `timeMs`. It returns null for a record that is skipped. */
 function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (queue: Queue) => Row | null {
   const { topic } = source;
@@ -213,7 +196,8 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
   // The columns of an undeclared topic are whatever some of its records have.
   const missingColumns = context.inferred.has(source.name) || isTable ? undefined : context.missingColumns;
   const flaws = isTable ? new RowFlaws() : undefined;
-  const rows = sourceRows(source, columns, context.registry, missingColumns, flaws);
+  const unchecked = sourceRows(source, columns, context.registry, missingColumns, flaws);
+  const rows = context.inferred.has(source.name) ? withRoundingChecks(unchecked, source) : unchecked;
   const { rowOf, ...serdes } = withEpochUnitChecks(rows, source, columns);
   const timestampOf = serdes.timestampOf && (flaws?.tolerantTimes(serdes.timestampOf) ?? serdes.timestampOf);
   const readerOf = <Data>(serde: Serde<Data>, isKey: boolean) =>
@@ -225,7 +209,6 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
     !context.inferred.has(source.name) ||
     columns.some((at) => typeof at === "number" && source.columns[at]!.role === "key");
   const { low, high } = bounds.timesMs;
-  const roundingChecks = context.inferred.has(source.name) ? roundingChecksOf({ source, columns }) : [];
   const noValue = nullRow(source.columns.length);
   /** By partition, the time of a row that has none, as in a persistent query (XT50). */
   const latestTimesMs: number[] = [];
@@ -260,11 +243,6 @@ function decoderOf({ source, columns, bounds }: TopicScan, context: Context): (q
       if (flaw?.lacksTime) queue.timeMs = latestTimesMs[partition] ?? 0;
       else if (isTable) latestTimesMs[partition] = Math.max(latestTimesMs[partition] ?? 0, queue.timeMs);
       const row = rowOf({ key, value: value ?? noValue, timestampMs: queue.timeMs, headers }, { partition, offset });
-      for (const check of roundingChecks) {
-        if (!check.isRounded(row, record)) continue;
-        part = check.part;
-        throw new ValueError(`${check.name} has a number that DOUBLE would round`);
-      }
       if (!isTable) return row;
       if (flaw !== undefined) onProblem(flawProblem(flaw, { topic, partition, offset }));
       return [...row, value === null || flaw?.isDeleted === true];

@@ -6,6 +6,7 @@ import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildContext, Changes, RowKey } from "./flows.ts";
 import { InvalidTimestamp } from "./problems.ts";
+import { withRoundingChecks } from "./rounding-checks.ts";
 import { RowFlaws } from "./row-flaws.ts";
 import { notBeyond, type TimestampReader } from "./row-time.ts";
 import { type DecodedRecord, sourceRows, withEpochUnitChecks } from "./source-rows.ts";
@@ -42,7 +43,8 @@ export function readSource(
   const { source, columns } = step;
   const isTable = step.produces === "TABLE";
   const flaws = isTable && context.skipsUnfitRows !== true ? new RowFlaws() : undefined;
-  const rows = sourceRows(source, columns, context.registry, context.missingColumns, flaws, context.isStrict);
+  const unchecked = sourceRows(source, columns, context.registry, context.missingColumns, flaws, context.isStrict);
+  const rows = context.undeclared?.has(source.name) ? withRoundingChecks(unchecked, source) : unchecked;
   const { key, value, timestampOf, rowOf } = context.isStrict
     ? withEpochUnitChecks(rows, source, columns, !context.isSingleTask)
     : rows;
