@@ -99,10 +99,11 @@ test("a stopped pass is resumed, and followed by a whole one", async () => {
   });
 });
 
-test("the progress is saved after the first step, and then once a minute", async () => {
+test("the progress is saved after the first step, and then every ten minutes", async () => {
   const dir = testDir();
   const saved: unknown[] = [];
-  await scrub({ dir, scrubBytesPerSecond: 5, onStep: () => void saved.push(readJsonFile(join(dir, SCRUB_FILE))) });
+  // Each step is followed by a pause of 200 s.
+  await scrub({ dir, scrubBytesPerSecond: 0.5, onStep: () => void saved.push(readJsonFile(join(dir, SCRUB_FILE))) });
   const [first, fourth] = [
     { key: "a", offset: 1 },
     { key: "b", offset: 2 },

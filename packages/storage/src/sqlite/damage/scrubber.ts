@@ -14,7 +14,11 @@ const FREE_WORK_MS = 400;
 const PAUSE_MS_MAX = 30_000;
 /** Nothing can have damaged an empty directory while the node was stopped, so its first load runs undisturbed. */
 const EMPTY_DELAY_MS = 600_000;
-const SAVE_INTERVAL_MS = 60_000;
+/**
+ * A pass over an old directory takes weeks, and its saves are most of an idle node's disk writes: replacing the file
+ * modifies about 40 KiB of file system metadata. A stop saves too, so only a crash repeats this much of a pass.
+ */
+const SAVE_INTERVAL_MS = 600_000;
 
 export interface ScrubStats {
   /** Batch bytes verified since the start. */
