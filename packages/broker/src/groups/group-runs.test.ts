@@ -33,6 +33,7 @@ test("an inherited group's run is unknown until its members have left", () => {
   const runs = new GroupRuns();
   runs.inherit("active", true);
   runs.inherit("empty", false);
+  expect(runs.of("empty")).toEqual({ memberships: [], topics: [], mayContinue: true });
   for (const group of ["active", "empty"]) runs.addMember(group, ANN, [], 10);
   expect([runs.of("active"), runs.of("empty")?.mayContinue]).toEqual([null, true]);
   runs.end("active", 20);

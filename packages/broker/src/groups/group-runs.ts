@@ -5,7 +5,7 @@
  * It is held only in memory. A run that began under another coordinator is unknown, and readers must then assume the
  * worst: that the group owes every record.
  */
-import { type ClientIdentity, clientKey, type GroupRun, type Membership } from "@vitrine/core";
+import { type ClientIdentity, clientKey, type GroupRun, type Membership, SmallMap } from "@vitrine/core";
 
 /** A run with more clients or topics, or with a longer client id, becomes unknown. */
 const RUN_CLIENTS_MAX = 1_000;
@@ -14,16 +14,17 @@ const NAME_CHARS_MAX = 256;
 const EARLIER_MEMBERSHIPS_MAX = 100;
 export const MEMBERSHIPS_MAX = RUN_CLIENTS_MAX + EARLIER_MEMBERSHIPS_MAX;
 
+/** Most groups of an old cluster have had no member since they were loaded, so an unused history must be small. */
 interface History {
   /** Empty between two runs. Null while the current run is unknown. */
-  current: Map<string, Membership> | null;
+  current: SmallMap<string, Membership> | null;
   earlier: readonly Membership[];
-  /** Of the current run, or else of the last one. */
-  topics: Set<string>;
+  /** Of the current run, or else of the last one. Null if neither is known. */
+  topics: Set<string> | null;
   mayContinue: boolean;
 }
 
-const newHistory = (): History => ({ current: new Map(), earlier: [], topics: new Set(), mayContinue: false });
+const newHistory = (): History => ({ current: new SmallMap(), earlier: [], topics: null, mayContinue: false });
 
 export class GroupRuns {
   readonly #groups = new Map<string, History>();
@@ -33,7 +34,7 @@ export class GroupRuns {
     const history = this.#groups.getOrInsertComputed(groupId, () => newHistory());
     const { current } = history;
     if (current === null) return;
-    if (current.size === 0) history.topics = new Set();
+    if (current.size === 0 || history.topics === null) history.topics = new Set();
     if (!current.has(clientKey(client))) current.set(clientKey(client), { ...client, sinceMs: nowMs });
     for (const topic of topics) if (topic.length <= NAME_CHARS_MAX) history.topics.add(topic);
     const isTooLarge = current.size > RUN_CLIENTS_MAX || history.topics.size > RUN_TOPICS_MAX;
@@ -50,7 +51,7 @@ export class GroupRuns {
     if (history === undefined) return;
     const ended = Array.from(history.current?.values() ?? [], (membership) => ({ ...membership, untilMs: nowMs }));
     history.earlier = [...history.earlier, ...ended].slice(-EARLIER_MEMBERSHIPS_MAX);
-    history.current = new Map();
+    history.current = new SmallMap();
     history.mayContinue = false;
   }
 
@@ -67,6 +68,6 @@ export class GroupRuns {
     const history = this.#groups.get(groupId);
     if (!history?.current) return null;
     const { earlier, current, topics, mayContinue } = history;
-    return { memberships: [...earlier, ...current.values()], topics: [...topics], mayContinue };
+    return { memberships: [...earlier, ...current.values()], topics: [...(topics ?? [])], mayContinue };
   }
 }
