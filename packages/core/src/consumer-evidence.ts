@@ -40,6 +40,8 @@ export interface TopicListing {
 
 /** One broker's knowledge of a group. */
 export interface GroupEvidence {
+  /** The broker's clock, which also dates the memberships of its `run`. Release 0.6.0 does not send it. */
+  readonly wallMs?: number;
   /** Null unless this broker has coordinated the group for the whole of its latest run. */
   readonly run: GroupRun | null;
   /** By the requested members. */

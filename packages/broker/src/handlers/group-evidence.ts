@@ -36,6 +36,7 @@ export function groupEvidence(
   const hasFetched = (id: string) => traffic.fetchers.has(id);
   const { listings, awaitedTopics } = traffic.lookups.ofMembers(groupId, clients, hasFetched, runtime.nowMs);
   return {
+    wallMs: runtime.clock.wallMs(),
     run: run && { ...run, topics: visible(run.topics) },
     listings: listings.map((listing) => ({ ...listing, unseen: visible(listing.unseen) })),
     awaitedTopics: awaitedTopics.filter(({ topic }) => visible([topic]).length > 0),

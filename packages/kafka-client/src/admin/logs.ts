@@ -254,7 +254,7 @@ export interface FetchStartsQuery {
   /** The owner of each partition. */
   readonly clients: ReadonlyMap<number, ClientIdentity>;
   readonly withinMs: number;
-  /** Of the owners' group; empty if they are unknown. */
+  /** Of the owners' group, on the clock of the partitions' leader; empty if they are unknown. */
   readonly memberships: readonly Membership[];
 }
 

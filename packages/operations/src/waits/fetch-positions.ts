@@ -1,9 +1,10 @@
 /** Finds a group's positions in partitions without a commit, from what their leaders know about fetches (GR2, GR3). */
-import { type GroupRun, type Membership, ownValue } from "@vitrine/core";
+import { type GroupRun, type Membership, type NodeId, ownValue } from "@vitrine/core";
 import type { PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { KnownRuns } from "./known-runs.ts";
+import { onClockOf } from "./leader-clock.ts";
 
 type MemberDescription = GroupDescription["members"][number];
 export type At = Pick<PartitionLag, "topic" | "partition">;
@@ -50,11 +51,14 @@ export async function fetchPositions(
   if (rows.length === 0) return positions;
   const seen = { group: group.group, run, memberIds: new Set(group.members.map(({ memberId }) => memberId)) };
   const others = await otherGroups(admin, group);
-  const memberships = run?.memberships ?? [];
-  for (const [topic, ofTopic] of Map.groupBy(rows, (row) => row.topic)) {
-    const info = admin.engine.topic(topic);
-    if (info === undefined) continue;
-    const clients = new Map(ofTopic.flatMap((row) => ownersOf(group, row).map((one) => [row.partition, one] as const)));
+  const membershipsByLeader = new Map<NodeId, Promise<readonly Membership[] | null>>();
+  const queryLeader = async (info: TopicInfo, leader: NodeId, led: readonly PartitionLag[]) => {
+    const topic = info.name;
+    const memberships = await membershipsByLeader.getOrInsertComputed(leader, () =>
+      onClockOf(admin, leader, group, run?.memberships ?? []),
+    );
+    if (memberships === null) return;
+    const clients = new Map(led.flatMap((row) => ownersOf(group, row).map((one) => [row.partition, one] as const)));
     const starts = await admin.fetchStarts(info, { clients, withinMs: performance.now() - assignedMs, memberships });
     const asOneRun = await startsAsOneRun(admin, info, clients, memberships);
     for (const { partition, offsets, groupStart } of starts) {
@@ -70,11 +74,18 @@ export async function fetchPositions(
       const known = runs.start(seen, info.topicId, partition, groupStart);
       const start = known === null ? null : Math.min(known, ...offsets);
       // Without a commit, the lag counts from the log start.
-      const { end, lag } = ofTopic.find((row) => row.partition === partition)!;
+      const { end, lag } = led.find((row) => row.partition === partition)!;
       const earlier = asOneRun.find((row) => row.partition === partition)?.groupStart ?? Infinity;
       const skipped = Math.max(0, (start ?? 0) - Math.max(earlier, (end ?? 0) - (lag ?? 0)));
       positions.set(nameOf(at), { start, skipped, twin });
     }
+  };
+  for (const [topic, ofTopic] of Map.groupBy(rows, (row) => row.topic)) {
+    const info = admin.engine.topic(topic);
+    if (info === undefined) continue;
+    const byLeader = Map.groupBy(ofTopic, ({ partition }) => info.partitions[partition]?.leader ?? -1);
+    byLeader.delete(-1);
+    await Promise.all(Array.from(byLeader, ([leader, led]) => queryLeader(info, leader, led)));
   }
   return positions;
 }
