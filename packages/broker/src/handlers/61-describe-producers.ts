@@ -35,6 +35,9 @@ export const describeProducers: Handler = (parts, request, _from, reply) => {
       const partition = parts.partitions.current(found.id, partitionIndex);
       if (!partition)
         return reject("NOT_LEADER_OR_FOLLOWER", `this broker has no replica of ${name}-${partitionIndex}`);
+      // A writer takes a missing producer for a request that was never stored, and a follower may only be behind.
+      if (typeof filter === "number" && !partition.isLeader)
+        return reject("NOT_LEADER_OR_FOLLOWER", `this broker is not the leader of ${name}-${partitionIndex}`);
       const { producers, logEndOffset } = partition.log;
       const activeProducers = select(producers, filter, limit).map(describe);
       const row = newDescribeProducersResponsePartitionResponse({ partitionIndex, activeProducers });
