@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { QueryDefinition } from "../catalog/command.ts";
-import { planSettingsOf, Properties, streamsSettingsOf, unsetProperty } from "./properties.ts";
+import { applicationSettingsOf, planSettingsOf, Properties, streamsSettingsOf, unsetProperty } from "./properties.ts";
 import { overridesOf, propertiesOf, withDefaults } from "./query-defaults.ts";
 
 /** Each property with the Streams setting that it becomes, its default, and ksqlDB's other spellings. */
@@ -95,4 +95,16 @@ test.each([
   const properties = new Properties().with("server", [["ksql.properties.overrides.denylist", denied]]);
   expect(properties.checkOverride("commit.interval.ms", "5")).toBeNull();
   expect(() => properties.checkOverride(name, value)).toThrow(message);
+});
+
+test.each<[defaultMs: string, system: Record<string, string>, fixedMs: number | undefined]>([
+  ["100", {}, undefined],
+  ["50", {}, 50],
+  ["100", { "commit.interval.ms": "100" }, 100],
+  ["100", { "processing.guarantee": "at_least_once" }, 100],
+])("Streams chooses the commit interval only in place of its own default (%s ms, %j)", (defaultMs, system, fixedMs) => {
+  const defaults = Object.entries({ "processing.guarantee": "exactly_once_v2", "commit.interval.ms": defaultMs });
+  const query = withDefaults({ properties: [] } as unknown as QueryDefinition, defaults, new Properties());
+  const properties = propertiesOf(query, new Properties().with("system", Object.entries(system)));
+  expect(applicationSettingsOf(properties).commitIntervalMs).toBe(fixedMs);
 });

@@ -217,6 +217,16 @@ export function streamsSettingsOf(properties: Properties) {
   } satisfies Partial<StreamsConfig>;
 }
 
+/** Omits a commit interval that is Streams' own default, because only then does Streams lengthen it for a backlog. */
+export function applicationSettingsOf(properties: Properties): Partial<StreamsConfig> {
+  const { commitIntervalMs, ...settings } = streamsSettingsOf(properties);
+  const isDefault =
+    usesTransactions(properties) &&
+    commitIntervalMs === EXACTLY_ONCE_COMMIT_INTERVAL_MS &&
+    !properties.isSet("commit.interval.ms");
+  return isDefault ? settings : { ...settings, commitIntervalMs };
+}
+
 export function planSettingsOf(properties: Properties): PlanSettings {
   return {
     defaultKeyFormat: properties.text("ksql.persistence.default.format.key") as FormatName,

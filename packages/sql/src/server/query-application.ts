@@ -13,7 +13,7 @@ import { buildPersistent } from "../topology/build.ts";
 import type { BuildOptions } from "../topology/flows.ts";
 import { lateRowSettings } from "../topology/late-rows.ts";
 import { deadLetterTopicOf, exceptionHandlers, InvalidTimestamp } from "../topology/problems.ts";
-import { EXACTLY_ONCE_COMMIT_INTERVAL_MS, type Properties, streamsSettingsOf, usesTransactions } from "./properties.ts";
+import { applicationSettingsOf, type Properties } from "./properties.ts";
 import { NO_UPSTREAM, plansOf } from "./upstream-queries.ts";
 
 /** With the service id and a store's name, it must fit in a topic name. */
@@ -57,17 +57,10 @@ export function createApplication(
   futureMaxMs?: number,
   upstream = NO_UPSTREAM,
 ): KafkaStreams {
-  const { commitIntervalMs, ...settings } = streamsSettingsOf(properties);
-  // Streams has the same default, and lengthens it for a backlog only if it is not configured.
-  const isDefault =
-    usesTransactions(properties) &&
-    commitIntervalMs === EXACTLY_ONCE_COMMIT_INTERVAL_MS &&
-    !properties.isSet("commit.interval.ms");
   const config = configOnEngine(
     engine,
     {
-      ...settings,
-      ...(!isDefault && { commitIntervalMs }),
+      ...applicationSettingsOf(properties),
       ...exceptionHandlers(onProblem, ({ stage, cause }) =>
         stage !== "processing" && !(cause instanceof InvalidTimestamp) && properties.isOn(`ksql.fail.on.${stage}.error`)
           ? "fail"
