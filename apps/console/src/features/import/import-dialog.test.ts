@@ -5,6 +5,7 @@ import { ndjson } from "../../../test/records.ts";
 import ImportDialog from "./import-dialog.tsx";
 
 const PRODUCE = "POST /topics/orders/records";
+const REJECTED = { error: { status: 422, title: "Invalid", detail: "Not a city.", retriable: false } };
 const subjects = ["other-value", "orders-key", "orders-value"].map((subject, at) => ({
   subject,
   version: at + 1,
@@ -34,7 +35,7 @@ async function showFile(name: string, text: string, produce: unknown, schemas: o
 }
 
 test("a CSV file is previewed by line, and sent with the chosen key and the topic's own schemas", async () => {
-  const rejected = { n: 1, error: { status: 422, title: "Invalid", detail: "Not a city.", retriable: false } };
+  const rejected = { n: 1, ...REJECTED };
   const csv = 'id;city\n1;"Oslo\nNorth"\n2;Rome\n3;Bern\n';
   const { page, start } = await showFile("a.csv", csv, () => ndjson([{ n: 0 }, rejected, { n: 2 }]), subjects);
   expect(page.table("import-preview")).toEqual([
@@ -74,7 +75,7 @@ test("a download keeps its bytes, and records whose request failed are reported 
 });
 
 test("a failed import tells how many records to skip, and the next one skips them", async () => {
-  const rejected = { n: 1, error: { status: 422, title: "Invalid", detail: "Not a city.", retriable: false } };
+  const rejected = { n: 1, ...REJECTED };
   const { page, start } = await showFile("a.ndjson", "1\n2\n", () => ndjson([{ n: 0 }, rejected]));
   await start();
   expect(page.text("import-resume")).toContain("Skip records set to 1.");
@@ -83,6 +84,18 @@ test("a failed import tells how many records to skip, and the next one skips the
   await start();
   expect(page.text("import-status")).toBe("1 of 1 record written to orders.");
   expect(page.has("import-resume")).toBe(false);
+});
+
+test.each([
+  ["rejected last record", () => ndjson([{ n: 0 }, { n: 1, ...REJECTED }]), 2, false],
+  ["rejected record before a written one", () => ndjson([{ n: 0, ...REJECTED }, { n: 1 }]), 3, true],
+  ["failed request", failure(502, "Bad gateway."), 3, true],
+])("IM8 after a %s, the advice warns only if it skips unwritten records", async (_, produce, resumeAt, warns) => {
+  const { page, start } = await showFile("a.ndjson", "1\n2\n3\n", produce);
+  await page.fill("Skip records", "1");
+  await start();
+  expect(page.text("import-resume")).toContain(`Skip records set to ${resumeAt}.`);
+  expect(page.text("import-resume").includes("also skips")).toBe(warns);
 });
 
 test("a file without records cannot be imported", async () => {
