@@ -124,5 +124,11 @@ withProgram("postgres", (program) => {
         '{"total":12.50,"due":"2024-03-15","placed":"1970-01-01T00:00:01.000001"}',
         '{"total":12.50,"due":19797,"placed":1000}',
       ]);
+
+    // IO45: plain JSON has no types, so only its text has the scale.
+    await copy.execute("CREATE TABLE plain (total numeric, count bigint)");
+    await cluster.fetch("/topics/plain/values", { method: "POST", body: '{"total":1.50,"count":2.0}' });
+    await connect.create("plain", { "connector.class": "JdbcSink", "connection.url": urlOf(copy), topics: "plain" });
+    await expect.poll(() => copy.execute("SELECT plain::text FROM plain"), POLL).toEqual(["(1.50,2)"]);
   });
 });

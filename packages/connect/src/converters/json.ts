@@ -19,12 +19,12 @@ export const jsonConverter: ConverterPlugin = {
   aliases: ["JsonConverter", "Json"],
   version: "1.0",
   doc: "JSON. With schemas.enable=true, the default, each value carries its schema.",
-  create(settings, of) {
+  create(settings, of, { keepsZeros = false } = {}) {
     const nullsByDefault = settings.get(DEFAULTS) === "0.6" ? "true" : "false";
     const keepsNull = (choiceOf(settings, "replace.null.with.default", "true", "false") ?? nullsByDefault) === "false";
     const defaults = keepsNull ? "absent" : "null";
     if (choiceOf(settings, "schemas.enable", "true", "false") === "false")
-      return schemaless({ ...converterForms(settings, of), defaults }, of);
+      return schemaless({ ...converterForms(settings, of), defaults }, of, keepsZeros);
     const numericDecimals = choiceOf(settings, "decimal.format", "BASE64", "NUMERIC") === "NUMERIC";
     const content = settings.get("schema.content")?.trim() ?? "";
     return new WithSchemas({ defaults, numericDecimals }, keepsNull ? "none" : "null", content);
@@ -44,11 +44,12 @@ function parse(topic: string, bytes: Uint8Array, keepsZeros = false): SchemaAndV
   }
 }
 
-function schemaless(options: JsonOptions, of: "key" | "value" | "header"): Converter {
+function schemaless(options: JsonOptions, of: "key" | "value" | "header", keepsZeros: boolean): Converter {
   const typeHeader = of === "header" || options.plainDecimals !== true ? null : TYPE_HEADERS[of];
   return {
     toConnect(topic, bytes, headers = []) {
       if (bytes === null) return { schema: null, value: null };
+      if (keepsZeros) return parse(topic, bytes, true);
       // The scale is part of a database's decimal, so its 12.50 must not become 12.5.
       const types = headers.findLast(({ key }) => key === typeHeader)?.value;
       const hasDecimals = types ? Buffer.from(types.buffer, types.byteOffset, types.length).includes("Decimal") : false;

@@ -99,6 +99,8 @@ export interface SinkConnector<Defs extends SettingDefs = SettingDefs> extends C
    * StringConverter then checks such text, but does not decode it.
    */
   takesTextAsBytes?(config: ConfigOf<Defs>): boolean;
+  /** If true, `exactDigits` also has the trailing zeros of the numbers in a plain JSON value, such as `1.50`. */
+  readonly keepsZeros?: boolean;
   task(config: ConfigOf<Defs>, own: TaskConfig): SinkTask;
 }
 

@@ -26,11 +26,12 @@ export interface ConverterPlugin {
   readonly doc: string;
   /**
    * Creates a converter. `settings` are those with its prefix, such as `value.converter.`, with the prefix removed.
-   * With `keepsUtf8`, it may return the bytes of UTF-8 text instead of a string.
+   * With `keepsUtf8`, it may return the bytes of UTF-8 text instead of a string. With `keepsZeros`, it passes the
+   * trailing zeros of numbers to `keepDigits`.
    */
   create(
     settings: ReadonlyMap<string, string>,
     of: "key" | "value" | "header",
-    options?: { readonly keepsUtf8: boolean },
+    options?: { readonly keepsUtf8?: boolean; readonly keepsZeros?: boolean },
   ): Converter;
 }

@@ -29,6 +29,7 @@ interface Named<Part> {
 
 interface ConnectorNeeds extends Pick<SourceConnector, "schemaHeader" | "afterTransforms"> {
   readonly takesTextAsBytes?: boolean;
+  readonly keepsZeros?: boolean;
 }
 
 const NOTHING: SchemaAndValue = { schema: null, value: null };
@@ -38,12 +39,13 @@ const AHEAD_STEP = 64;
 export async function openPipeline(
   config: PipelineConfig,
   thread: TaskThread,
-  { schemaHeader, afterTransforms, takesTextAsBytes = false }: ConnectorNeeds = {},
+  { schemaHeader, afterTransforms, takesTextAsBytes = false, keepsZeros = false }: ConnectorNeeds = {},
 ): Promise<Pipeline> {
   const open = async ({ plugin, settings }: PluginUse, of: "key" | "value" | "header") => {
     const found = await findPlugin(plugin, "converter");
     const keepsUtf8 = takesTextAsBytes && of !== "header" && config.transforms.length === 0;
-    return { name: found.name, part: found.create(settings, of, { keepsUtf8 }) };
+    const part = found.create(settings, of, { keepsUtf8, keepsZeros: keepsZeros && of === "value" });
+    return { name: found.name, part };
   };
   const converters = {
     key: await open(config.key, "key"),

@@ -40,6 +40,7 @@ export class SinkSide {
     const config = taskSettings(plugin.config, start.settings);
     const pipeline = await openPipeline(start.pipeline, thread, {
       takesTextAsBytes: plugin.takesTextAsBytes?.(config) === true,
+      keepsZeros: plugin.keepsZeros === true,
     });
     /** A retried call may report the same record again. */
     const reported = new WeakSet<SinkRecord>();

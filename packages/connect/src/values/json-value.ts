@@ -60,7 +60,7 @@ export function parseJsonData(text: string, keepsZeros = false): SchemaAndValue 
   return typeof data.value === "number" && isKept(text.trim()) ? keepDigits(data, "value", text.trim()) : data;
 }
 
-const MAY_LOSE_ZEROS = /\.\d*0(?:[,\]}]|$)|(?:^|[:,[])-?0\.0{6}/;
+const MAY_LOSE_ZEROS = /\.(?:\d*0(?:[\s,\]}eE]|$)|(?<=(?:^|[\s:,[-])0\.)0{6})/;
 
 /** Only a float has a negative zero, and `jsonOf` writes it. */
 function isRespelled(literal: string): boolean {

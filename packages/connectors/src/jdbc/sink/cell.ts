@@ -2,6 +2,7 @@
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { roundedDigits } from "../../exact-bytes.ts";
 import type { ColumnKind, FieldType } from "../field-type.ts";
 import type { FieldTypes } from "../type-headers.ts";
 import { RecordError } from "./sink-options.ts";
@@ -11,7 +12,7 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
-  /** The exact text of a decimal that is a JSON number, until it is decoded. */
+  /** The text of a JSON number that its double prints differently: a decimal until it is decoded, or one like 1.50. */
   readonly digits?: string | undefined;
   /** The original value, if a type header decoded it. */
   readonly encoded?: ConnectValue | undefined;
@@ -34,7 +35,8 @@ export function cellsOf(row: Members, types: FieldTypes | null, times: FieldType
     const type = types?.get(name) ?? null;
     const digits = typeof value === "number" ? exactDigits(row, name) : undefined;
     if (digits === undefined) return { name, type, value };
-    return type?.kind === "decimal" ? { name, type, value, digits } : { name, type: DIGITS, value: digits };
+    const needsText = type?.kind !== "decimal" && roundedDigits(row, name) !== undefined;
+    return needsText ? { name, type: DIGITS, value: digits } : { name, type, value, digits };
   });
   // A type header is then that of the query's input, which has other fields.
   if (times !== null) return cells.map((cell) => asSqlTime(cell, times.get(cell.name)));

@@ -2,6 +2,7 @@
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { normalizeDecimal } from "@vitrine/formats/decimal";
+import { roundedDigits } from "../../exact-bytes.ts";
 import type { Column, Database, SqlValue } from "../database.ts";
 import { type ColumnKind, bytesOf } from "../field-type.ts";
 import { dateText, decimalText, isSameNumber } from "../value-text.ts";
@@ -19,13 +20,21 @@ const NEEDS_SCHEMA = "use converters with schemas in the source and the sink";
 const COUNTED_KINDS: ReadonlySet<ColumnKind> = new Set(["date", "time", "timestamp", "interval"]);
 const ROUNDED = "the column would round it; widen the column, or round the value first";
 
+/** Whether the column tells 1.50 from 1.5. Others get the number, because an integer column rejects "2.0". */
+function storesZeros(dialect: Database["dialect"], { type }: Column): boolean {
+  return (dialect === "sqlite" ? /^(?!.*int).*(?:char|clob|text)/ : /^(?:numeric|text|varchar|bpchar|jsonb?)$/).test(
+    type,
+  );
+}
+
 export function binderFor(dialect: Database["dialect"], column: Column): Binder {
   const convert = dialect === "sqlite" ? sqliteConversion(column) : postgresConversion(column);
   const isInteger = !column.isArray && /^(?:int[48]|integer|bigint)$/.test(column.type);
   const isText = !column.isArray && column.type === "text";
   const holdsTimes = (dialect === "sqlite" ? /^(?:date|time|text)/ : /^(?:date|time)/).test(column.type);
+  const takesDigits = storesZeros(dialect, column);
   return (cell, origin) => {
-    const { encoded, type } = cell;
+    const { encoded, type, digits } = cell;
     const value = cell.isSqlTime && !holdsTimes ? encoded! : cell.value;
     if (value === null) return null;
     // The column's other rows have this form too (IO44a).
@@ -34,7 +43,7 @@ export function binderFor(dialect: Database["dialect"], column: Column): Binder 
     if (isText && typeof encoded === "string" && type!.kind === "bytes") return encoded;
     try {
       if (typeof value === "string" && !value.isWellFormed()) throw new Error("it has an unpaired surrogate");
-      return convert(value, cell, origin);
+      return convert(takesDigits && typeof value === "number" ? (digits ?? value) : value, cell, origin);
     } catch (error) {
       const target = `${column.name} (${column.type}${column.isArray ? "[]" : ""})`;
       throw new RecordError(`cannot write ${excerpt(value)} to the column ${target}: ${(error as Error).message}`);
@@ -60,10 +69,13 @@ function postgresConversion(column: Column): Conversion {
   const element = postgresScalar(column);
   if (!column.isArray) return element;
   const delimiter = column.type === "box" ? ";" : ",";
+  const digitsOf = storesZeros("postgresql", column) ? exactDigits : roundedDigits;
   const literal = (value: ConnectValue, cell: Cell, origin: RowChange["origin"]): string => {
     if (value === null) return "NULL";
-    if (Array.isArray(value))
-      return `{${value.map((item: ConnectValue, at) => literal(exactDigits(value, String(at)) ?? item, cell, origin)).join(delimiter)}}`;
+    if (Array.isArray(value)) {
+      const items = value.map((item: ConnectValue, at) => literal(digitsOf(value, String(at)) ?? item, cell, origin));
+      return `{${items.join(delimiter)}}`;
+    }
     const bound = element(value, cell, origin);
     const text = bound instanceof Uint8Array ? `\\x${Buffer.from(bound).toString("hex")}` : String(bound);
     return `"${text.replaceAll(/["\\]/g, "\\$&")}"`;

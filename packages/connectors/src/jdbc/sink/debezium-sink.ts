@@ -109,6 +109,7 @@ export const debeziumJdbcSink = defineSink({
       errors.push({ setting: "field.exclude.list", message: "set field.include.list or field.exclude.list, not both" });
     return errors;
   },
+  keepsZeros: true,
   plan: planTasks,
   task(config, own) {
     const { "collection.name.format": format, "schema.evolution": evolution } = config;

@@ -108,6 +108,7 @@ export const jdbcSink = defineSink({
       errors.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
     return errors;
   },
+  keepsZeros: true,
   plan: planTasks,
   task(config, own) {
     const account = { user: config["connection.user"], password: config["connection.password"] };

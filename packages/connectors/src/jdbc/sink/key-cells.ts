@@ -163,6 +163,8 @@ function chosen(cells: readonly Cell[], part: string, { keyFields, names }: Sink
   if (keyFields.length === 0 && cells.length === 0) throw new RecordError(`the record's ${part} has no fields`);
   return (keyFields.length === 0 ? cells.map(({ name }) => name) : keyFields).map((field) => {
     const cell = cells.find(({ name }) => name === field);
+    // The keys 1.50 and 1.5 name the same row, also in a text column.
+    if (cell?.digits !== undefined && cell.type?.kind !== "decimal") return { ...cell, digits: undefined };
     if (cell !== undefined && cell.value !== null) return cell;
     throw new RecordError(`the record's ${part} has no value for the key field ${field}; check ${names.keyFields}`);
   });
