@@ -3,7 +3,7 @@
  * rejects a position outside the log unless the caller lets it move (RD13).
  */
 import { offsetOutOfRange, rejectAs, throwProblem } from "@vitrine/api";
-import type { Position } from "@vitrine/core";
+import { isInTopic, type Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Consumer,
@@ -193,10 +193,14 @@ export class LogScan implements Source {
     this.#events.unshift(eventOf(batch, this.#page.topic.topicId));
   }
 
-  /** Whether nothing has been read yet, and the caller gave no offset but a position such as `earliest` or `-3`. */
+  /**
+   * Whether nothing has been read yet, and the server chose the offset: for a position such as `earliest` or `-3`, or
+   * for a cursor in a deleted topic of the same name.
+   */
   #isAtResolvedStart(partition: number, { offset }: Position): boolean {
     const { start } = this.#page.options;
-    const isGiven = start.from === "cursor" && start.positions.has(partition);
+    const given = start.from === "cursor" ? start.positions.get(partition) : undefined;
+    const isGiven = given !== undefined && isInTopic(given, this.#page.topic.topicId);
     return !isGiven && !this.logs.has(partition) && offset === this.#page.start!.get(partition)!.offset;
   }
 }

@@ -114,6 +114,12 @@ describe("a position outside the readable log (RD13)", () => {
     expect(await read({ offset: "0", clamp: true, limit: 1 })).toBe("0[0]1 2[]2");
   });
 
+  test("of a deleted topic starts at the log start, even if retention moves that after its lookup", async () => {
+    const { engine, read } = start(3);
+    interceptCalls(engine, ApiKey.ListOffsets, (send) => send().finally(() => (engine.log(0).start = 2)));
+    expect(await read({ cursor: "0:13~BwcHBwcHBwcHBwcHBwcHBw" })).toMatch(/^2\[2\]3 end/);
+  });
+
   test("is rejected if retention overtakes a read that has begun", async () => {
     const { engine, read } = start(3);
     engine.batchesPerFetch = 1;
