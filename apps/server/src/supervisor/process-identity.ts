@@ -1,5 +1,4 @@
 /** Checks whether a pid still refers to the same process, since pids are reused. */
-import { spawnSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 
@@ -65,6 +64,8 @@ function queryStartTime(pid: number): number | null {
         ]
       : ["ps", ["-o", "lstart=", "-p", String(pid)]];
   const env = { ...process.env, LC_ALL: "C", TZ: "UTC" };
+  // Every command loads this file, and on Linux none needs that module.
+  const { spawnSync } = process.getBuiltinModule("node:child_process");
   const { stdout } = spawnSync(program, args, { encoding: "utf8", env, timeout: QUERY_TIMEOUT_MS, windowsHide: true });
   const text = (stdout ?? "").trim();
   const atMs = Date.parse(text.endsWith("Z") ? text : `${text} UTC`);

@@ -2,7 +2,6 @@
  * Watches the package manager that started this process (`npx vitrine`, `npm start`). If it is killed, its child gets
  * no signal and would keep running and holding its ports.
  */
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isAlive } from "../supervisor/process-identity.ts";
 
@@ -122,9 +121,11 @@ function listProcesses(done: (find: (pid: number) => Ancestor | null) => void): 
     process.platform === "win32"
       ? ["powershell.exe", ["-NoProfile", "-Command", WINDOWS_QUERY]]
       : ["ps", ["-axwwo", "pid=,ppid=,command="]];
-  execFile(program, args, { maxBuffer: 2 ** 26, timeout: QUERY_TIMEOUT_MS, windowsHide: true }, (error, stdout) => {
-    if (error === null) done(ancestorsIn(stdout));
-  });
+  process
+    .getBuiltinModule("node:child_process")
+    .execFile(program, args, { maxBuffer: 2 ** 26, timeout: QUERY_TIMEOUT_MS, windowsHide: true }, (error, stdout) => {
+      if (error === null) done(ancestorsIn(stdout));
+    });
 }
 
 /** Reads lines of pid, parent's pid and command line. Pure. */
