@@ -83,20 +83,20 @@ function scanRecords(bytes: Uint8Array): Span {
 
 /** Parses one NDJSON line or json-seq item. */
 export function parseRecordLine(bytes: Uint8Array, now: number, line = 1): Envelope {
-  return withPosition(
-    bytes,
-    () => {
-      const text = scanText(bytes);
-      if (bytes[text.start] === OPEN_BRACKET)
-        throw invalidEnvelope(
-          "",
-          "must be an envelope object",
-          "send an array of envelopes with Content-Type: application/json",
-        );
-      return parseEnvelope(bytes, text, now, "");
-    },
-    line,
-  );
+  return withPosition(bytes, () => envelopeOf(readLine(bytes), now, ""), line);
+}
+
+function readLine(bytes: Uint8Array): EnvelopeReader {
+  const read = new EnvelopeReader(bytes, "");
+  try {
+    scanText(bytes, 0, bytes.length, (_bytes, start, end) => read.walk({ start, end }, ENVELOPE_MEMBERS));
+    return read;
+  } catch (error) {
+    // A syntax error takes precedence, even if the walk has not reached it.
+    if (bytes[scanText(bytes).start] !== OPEN_BRACKET) throw error;
+    const hint = "send an array of envelopes with Content-Type: application/json";
+    throw invalidEnvelope("", "must be an envelope object", hint);
+  }
 }
 
 /** Converts a syntax error from `parse` into a 400 problem with its position. */
@@ -141,15 +141,9 @@ function parseEnvelope(bytes: Uint8Array, span: Span, now: number, pointer: stri
 }
 
 function readEnvelope(bytes: Uint8Array, span: Span, pointer: string, known: readonly string[]): EnvelopeReader {
-  if (bytes[span.start] !== OPEN_BRACE)
-    throw invalidEnvelope(pointer, "must be an envelope object", 'wrap it: {"value": ...}, or did you mean /values?');
-  const members = new Map<string, Span>();
-  walkObject(bytes, span.start, span.end, (name, value) => {
-    if (!known.includes(name)) throw unknownMember(pointer, name);
-    if (members.has(name)) throw invalidEnvelope(`${pointer}/${name}`, "is specified twice");
-    members.set(name, value);
-  });
-  return new EnvelopeReader(bytes, members, pointer);
+  const read = new EnvelopeReader(bytes, pointer);
+  read.walk(span, known);
+  return read;
 }
 
 function envelopeOf(read: EnvelopeReader, now: number, pointer: string): Envelope {
@@ -168,13 +162,24 @@ function envelopeOf(read: EnvelopeReader, now: number, pointer: string): Envelop
 
 class EnvelopeReader {
   readonly #bytes: Uint8Array;
-  readonly #members: ReadonlyMap<string, Span>;
+  readonly #members = new Map<string, Span>();
   readonly #pointer: string;
 
-  constructor(bytes: Uint8Array, members: ReadonlyMap<string, Span>, pointer: string) {
+  constructor(bytes: Uint8Array, pointer: string) {
     this.#bytes = bytes;
-    this.#members = members;
     this.#pointer = pointer;
+  }
+
+  /** Finds the members, and returns the index after the envelope. */
+  walk({ start, end }: Span, known: readonly string[]): number {
+    const pointer = this.#pointer;
+    if (this.#bytes[start] !== OPEN_BRACE)
+      throw invalidEnvelope(pointer, "must be an envelope object", 'wrap it: {"value": ...}, or did you mean /values?');
+    return walkObject(this.#bytes, start, end, (name, value) => {
+      if (!known.includes(name)) throw unknownMember(pointer, name);
+      if (this.#members.has(name)) throw invalidEnvelope(`${pointer}/${name}`, "is specified twice");
+      this.#members.set(name, value);
+    });
   }
 
   key(): Uint8Array | null {

@@ -206,12 +206,12 @@ export interface Span {
 
 /**
  * Returns the span of a document's value, excluding surrounding whitespace. Throws for trailing content or invalid
- * UTF-8.
+ * UTF-8. `scan` can be a walk, so that one pass validates and reads the value.
  */
-export function scanText(bytes: Uint8Array, start = 0, end = bytes.length): Span {
+export function scanText(bytes: Uint8Array, start = 0, end = bytes.length, scan = scanValue): Span {
   const from = skipSpace(bytes, start, end);
   stringBits = 0;
-  const to = scanValue(bytes, from, end);
+  const to = scan(bytes, from, end);
   const rest = skipSpace(bytes, to, end);
   if (rest < end) {
     const error = unexpected(bytes, rest, end, "the end of the input");
