@@ -55,11 +55,6 @@ export const INIT_HEADER = "vitrine-init";
 /** With this header set to `off`, no fault rule selects an HTTP request. `?faults=off` does the same. */
 export const FAULTS_HEADER = "vitrine-faults";
 
-/** The headers of a numbered upload, which `vitrine produce` can send again (NU1, NU2, NU6). */
-export const UPLOAD_HEADER = "vitrine-upload";
-export const LAYOUT_HEADER = "vitrine-layout";
-export const KEY_SEPARATOR_HEADER = "vitrine-key-separator";
-
 /** The names that were added to a bundle and removed from it. They override a server's own settings. */
 export interface AllowedHostChanges {
   readonly allowed: readonly string[];

@@ -4,7 +4,6 @@
 export { BufferBudget } from "./produce/buffer-budget.ts";
 export { conditionMismatch, conditionUndecided, isLoadingKeys } from "./produce/conditions.ts";
 export { type Acks, type Delivery, isRecordFailure, type ProduceOutcome, UNAVAILABLE_MS } from "./produce/delivery.ts";
-export type { BatchIdentity, OutcomeListener } from "./produce/delivery.ts";
 export { isStoredBatch, positionOf as idempotencyKeyPositionOf } from "./produce/idempotency-key.ts";
 export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";

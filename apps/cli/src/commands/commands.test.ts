@@ -36,7 +36,7 @@ test.each<[InputOptions, string, (string | RegExp)[]]>([
   [{ format: "whole" }, "a\r\nb\n", ["a\r\nb\n"]],
   [{ format: "whole" }, "", [""]],
 ])("with %j, the input %j has the values %j", (options, input, expected) => {
-  const reader = lineReader(options, () => false);
+  const reader = lineReader(options);
   const items = [...reader.read(Buffer.from(input, "latin1"))];
   if (!items.some((item) => "message" in item)) items.push(...reader.read("end"));
   const values = items.map((item) => {
@@ -53,7 +53,7 @@ test.each<[InputOptions, string, (string | RegExp)[]]>([
 });
 
 test.each(["lines", "whole"] as const)("a record of --format %s is bounded", (format) => {
-  const items = [...lineReader({ format }, () => false).read(Buffer.alloc(2 ** 24 + 2, "x").fill("\n", 2 ** 24 + 1))];
+  const items = [...lineReader({ format }).read(Buffer.alloc(2 ** 24 + 2, "x").fill("\n", 2 ** 24 + 1))];
   expect(items).toMatchObject([{ line: 1, message: expect.stringMatching(/16 MiB|16777216 bytes/) }]);
 });
 

@@ -1,11 +1,9 @@
 /** `produce` and `consume` with more records than one request holds, and with events between their requests. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { request as httpRequest } from "node:http";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UPLOAD_HEADER } from "@vitrine/api";
 import { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { type Send, sendRequest } from "@vitrine/app-server/send-request";
 import { Admin } from "@vitrine/kafka-client";
@@ -62,37 +60,6 @@ function beforeValues(event: () => Promise<unknown>): Send {
   };
 }
 
-/** As a server of 0.6.0, which has no numbered uploads. */
-const asPrevious: Send = (address, request) => {
-  const { [UPLOAD_HEADER]: _upload, ...headers } = request.headers ?? {};
-  return sendRequest(address, { ...request, headers });
-};
-
-/** Passes the writes of records to `send`, with their number from 1. */
-function onWrites(
-  send: (count: number, ...request: Parameters<Send>) => ReturnType<Send>,
-  other: Send = sendRequest,
-): Send {
-  let count = 0;
-  return (address, request) => (request.body?.length ? send(++count, address, request) : other(address, request));
-}
-
-async function lose(response: ReturnType<Send>): Promise<never> {
-  throw new Error(`lost: ${await (await response).text()}`);
-}
-
-/** Sends three quarters of the body, and disconnects. */
-async function sendCut(...[address, { method, headers, body }]: Parameters<Send>): Promise<never> {
-  const request = httpRequest(address, { method, headers: { ...headers, "content-length": body!.length } });
-  request.write(body!.slice(0, Math.floor(body!.length * 0.75)), () => request.socket!.end());
-  await new Promise((resolve) => request.on("error", resolve).on("response", resolve));
-  request.destroy();
-  throw new Error("cut");
-}
-
-const ascending = (a: number, b: number) => a - b;
-const linesOf = async (topic: string, options = {}) => (await consumed(topic, options)).stdout.trimEnd().split("\n");
-
 test("lines of any size and script keep their bytes and their order", async () => {
   const { pick, between } = seededDraws(1);
   const lines = numbered(12_000).map((n) => pick(["", n, `\ufeff${n}`, `\0 ${n} `, "顧ë".repeat(between(1, 200))]));
@@ -113,123 +80,35 @@ test.each([{}, { key: "k" }])("with %j, no line after a rejected one is written"
   expect((await consumed(topic)).stdout === textOf(lines.slice(0, 1_000))).toBe(true);
 });
 
-test.each([
-  ["plain", {}, {}],
-  ["keyed", { keySeparator: ":" }, {}],
-  ["compacted", { keySeparator: ":" }, { "cleanup.policy": "compact" }],
-  ["small-batches", { partition: 1 }, { "max.message.bytes": 50_000 }],
-])(
-  "NU1 %s: after lost responses and cut bodies, each line is stored once and in order",
-  async (topic, options, config) => {
-    await create(topic, { partitions: 3, config });
-    const lines = numbered(4_000, 999).map((text, n) => `k${n}:${text}`);
-    const lossy = onWrites(async (count, address, request) => {
-      if (count % 3 === 0) return sendRequest(address, request);
-      return count % 3 === 1 ? sendCut(address, request) : lose(sendRequest(address, request));
-    });
-    expect(await produced(topic, lines, options, lossy)).toMatchObject({ exitCode: 0, written: 4_000, unconfirmed: 0 });
-    const numbers: number[] = [];
-    for (const partition of [0, 1, 2]) {
-      const { stdout } = await consumed(topic, { partition: [partition] });
-      const stored = Array.from(stdout.matchAll(/(\d+) /g), ([, n]) => Number(n));
-      expect(stored).toEqual(stored.toSorted(ascending));
-      numbers.push(...stored);
-    }
-    expect(numbers.toSorted(ascending)).toEqual([...lines.keys()]);
-  },
-);
-
-test.each([sendRequest, asPrevious])(
-  "NU6 keyed lines are split at the first separator, up to one without any",
-  async (send) => {
-    const topic = `split-${send.name}`;
-    await create(topic);
-    const records = numbered(3_000, 900).map((text, n) => [
-      ["", "顧→", `k${n}`][n % 3],
-      [`→ë${text}`, "", text][n % 3],
-    ]);
-    const lines = [...records.map((record) => record.join("→ë")), "no separator", "a→ëlater"];
-    const routes = new Set<string | undefined>();
-    const noting = onWrites(
-      (_, address, request) => (routes.add(/values|records/.exec(address)?.[0]), send(address, request)),
-      send,
-    );
-    const totals = { exitCode: 1, written: 3_000, errors: [{ line: 3_001 }] };
-    expect(await produced(topic, lines, { keySeparator: "→ë" }, noting)).toMatchObject(totals);
-    expect([...routes]).toEqual(send === asPrevious ? ["records"] : ["records", "values"]);
-    const { stdout } = await consumed(topic, { keySeparator: "=" });
-    expect(stdout === textOf(records.map((record) => record.join("=")))).toBe(true);
-  },
-);
-
-test("a record that is too large for a stream is stored once after a lost response", async () => {
-  await create("large", { partitions: 3, config: { "max.message.bytes": 2_000_000 } });
-  const lossy = onWrites((count, ...request) =>
-    count === 1 ? lose(sendRequest(...request)) : sendRequest(...request),
-  );
-  expect(await produced("large", ["x".repeat(1_100_000)], {}, lossy)).toMatchObject({ exitCode: 0, written: 1 });
-  expect(await linesOf("large")).toHaveLength(1);
-});
-
-test.each([false, true])("NU2 partitions are added before an attempt; a response was lost: %s", async (isLost) => {
-  const topic = `growing-${isLost}`;
-  await create(topic, { partitions: 2 });
-  const growing = onWrites(async (count, ...request) => {
-    if (isLost && count === 1) return lose(sendRequest(...request));
-    if (count === (isLost ? 2 : 1)) await api.text("PATCH", `/topics/${topic}`, { json: { partitions: 5 } });
-    return sendRequest(...request);
-  });
-  const lines = numbered(50).map((n) => `${n}:${n}`);
-  expect(await produced(topic, lines, { keySeparator: ":" }, growing)).toMatchObject(
-    isLost ? { exitCode: 1, written: 0, unconfirmed_lines: [[1, 50]] } : { exitCode: 0, written: 50 },
-  );
-  expect((await linesOf(topic, { keySeparator: ":" })).toSorted()).toEqual(lines.toSorted());
-});
-
-test("a record that only the leader rejects is named, and the others of its batch are stored", async () => {
-  await create("timely", { config: { "message.timestamp.before.max.ms": 1_000_000 } });
-  const lines = numbered(5).map((n) => JSON.stringify({ value_text: n, ...(n === "2" && { timestamp: 1 }) }));
-  const totals = { exitCode: 1, written: 4, rejected_lines: [[3, 3]], last_line: 5, errors: [{ line: 3 }] };
-  expect(await produced("timely", lines, { format: "envelopes" })).toMatchObject(totals);
-  expect(await linesOf("timely")).toEqual(["0", "1", "3", "4"]);
-});
-
-test("with 0.6.0, a lost response leaves its records unconfirmed, and no later ones are sent", async () => {
+test("after a lost response, its records are unconfirmed, and those that were read ahead are not sent", async () => {
   await create("lossy");
   const sizes: number[] = [];
-  const lossy = onWrites((count, address, request) => {
-    sizes.push(request.body!.length / 1_000);
-    return count === 1 ? asPrevious(address, request) : lose(asPrevious(address, request));
-  }, asPrevious);
-  const totals = await produced("lossy", numbered(6_000, 999), {}, lossy);
+  const totals = await produced("lossy", numbered(6_000, 999), {}, async (address, request) => {
+    const response = await sendRequest(address, request);
+    if (request.body === undefined || sizes.push(request.body.length / 1_000) === 1) return response;
+    throw new Error(`lost: ${await response.text()}`);
+  });
   const [written = 0, unconfirmed = 0, ...later] = sizes;
   expect(totals).toMatchObject({ exitCode: 3, written, unconfirmed, rejected: 0, last_line: written + unconfirmed });
-  expect(totals).toMatchObject({ unconfirmed_lines: [[written + 1, written + unconfirmed]] });
   expect(later).toEqual([]);
 });
 
-test.each([sendRequest, asPrevious])(
-  "during a restart, a batch of which nothing was written is sent again",
-  async (send) => {
-    const topic = `restarting-${send.name}`;
-    const problem = { type: "/problems/stopping", title: "Stopping", status: 503, detail: "stopping", retriable: true };
-    await using stopping = createServer((socket) => socket.resetAndDestroy());
-    await once(stopping.listen(0, "127.0.0.1"), "listening");
-    const outages: Send[] = [
-      () => Promise.resolve(Response.json({ ...problem, side_effects: "none" }, { status: 503 })),
-      (_, request) => sendRequest(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`, request),
-    ];
-    const lines = numbered(3);
-    const totals = await produced(
-      topic,
-      lines,
-      {},
-      onWrites((_, ...request) => (outages.shift() ?? send)(...request), send),
-    );
-    expect(totals).toMatchObject({ exitCode: 0, written: 3, rejected: 0, unconfirmed: 0 });
-    expect((await consumed(topic)).stdout).toBe(textOf(lines));
-  },
-);
+test("while the cluster restarts, a batch of which nothing was written is sent again", async () => {
+  const problem = { type: "/problems/stopping", title: "Stopping", status: 503, detail: "stopping", retriable: true };
+  await using stopping = createServer((socket) => socket.resetAndDestroy());
+  await once(stopping.listen(0, "127.0.0.1"), "listening");
+  const outages: Send[] = [
+    () => Promise.resolve(Response.json({ ...problem, side_effects: "none" }, { status: 503 })),
+    (_, request) => sendRequest(`http://127.0.0.1:${(stopping.address() as AddressInfo).port}`, request),
+  ];
+  const lines = numbered(3);
+  const totals = await produced("restarting", lines, {}, (address, request) => {
+    const outage = request.body === undefined ? undefined : outages.shift();
+    return (outage ?? sendRequest)(address, request);
+  });
+  expect(totals).toMatchObject({ exitCode: 0, written: 3, rejected: 0, unconfirmed: 0 });
+  expect((await consumed("restarting")).stdout).toBe(textOf(lines));
+});
 
 test("a server of 0.6.0, which continues after a rejected record, gets no further batch", async () => {
   const problem = { detail: "too large", side_effects: "none" };

@@ -230,14 +230,14 @@ interface RetryOptions {
   readonly onRetry?: (error: ApiError) => void;
   /** Another HTTP status to treat as transient. */
   readonly alsoOn?: number;
-  /** Whether it is safe to repeat the request after the attempts so far. Default: always. */
-  readonly mayRepeat?: () => boolean;
+  /** If false, the request is repeated only after an attempt that is known to have changed nothing. */
+  readonly isIdempotent?: boolean;
 }
 
 /** Repeats a request while it fails with a transient error. */
 export async function retrying<Result>(
   request: () => Promise<Result>,
-  { signal, onRetry, alsoOn = -1, mayRepeat }: RetryOptions = {},
+  { signal, onRetry, alsoOn = -1, isIdempotent = true }: RetryOptions = {},
 ): Promise<Result> {
   const period = new RetryPeriod(RETRY_FOR_MS);
   for (;;) {
@@ -245,7 +245,7 @@ export async function retrying<Result>(
       return await request();
     } catch (error) {
       if (!(error instanceof ApiError) || (error.problem.status !== alsoOn && !isTransient(error))) throw error;
-      if (mayRepeat?.() === false) throw error;
+      if (!isIdempotent && error.problem.side_effects !== "none") throw error;
       if (!period.hasStarted) onRetry?.(error);
       if (!period.allowsRetry()) throw error;
       await delay(RETRY_PAUSE_MS, undefined, signal === undefined ? {} : { signal });

@@ -21,15 +21,7 @@
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import {
-  KEY_SEPARATOR_HEADER,
-  LAYOUT_HEADER,
-  ProduceReply,
-  ReceiptLine,
-  RecordBatch,
-  RecordEnvelope,
-  rejectRequest,
-} from "@vitrine/api";
+import { ProduceReply, ReceiptLine, RecordBatch, RecordEnvelope, rejectRequest } from "@vitrine/api";
 import { chargeRequest, type Expansion, URL_TOKEN_PAGES } from "@vitrine/http-server";
 import { requireCapability } from "../access/attached.ts";
 import { pageWriteCheck } from "../access/key-limit.ts";
@@ -56,7 +48,6 @@ import type { StreamSource } from "../writing/produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { produceStream } from "../http/streamed-write.ts";
-import { layoutOf, NumberedUpload, uploadAttemptOf } from "../writing/produce/numbered-upload.ts";
 import { countOfAttempt, earlierCounts } from "../writing/produce/earlier-attempt.ts";
 import { groupByPartition, produceBatches, type BufferedWrite } from "../http/buffered-write.ts";
 import { ValuesQuery, withDelay, WriteQuery, writeOptions } from "../writing/produce/write-options.ts";
@@ -182,22 +173,18 @@ async function produceStreamed<Piece>(
 ) {
   if (options.condition !== undefined)
     rejectCondition("a condition applies to one record, not to a stream", "send it as application/json, without split");
-  const { query, context, services, headers, principal } = exchange.request;
-  const attempt = uploadAttemptOf(headers, principal);
-  if (attempt === null && identityOf(exchange.request) !== null)
+  if (identityOf(exchange.request) !== null)
     rejectRequest(
       "invalid-parameter",
       "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
         "show the progress",
       { hint: "send the records as one body: an array of envelopes, as application/json" },
     );
+  const { query, context, services } = exchange.request;
   const known = await topicToWrite(exchange.request, options);
   const topic = await awaitPartitions(context.engine, known, [options.partition]);
-  if (attempt === "layout")
-    return exchange.reply.header(LAYOUT_HEADER, layoutOf(topic)).send({ topic: topic.name, offsets: [] });
-  const numbered = attempt === null ? undefined : new NumberedUpload(services.producer, topic, attempt);
   const withSchema = await withSchemaOf(context, topic.name, query, csvSchemas);
-  const write = { topic, options, numbered, isBuffered: query.split === "array" };
+  const write = { topic, options, isBuffered: query.split === "array" };
   if (withSchema === null) return produceStream(context, services.producer, exchange, { ...write, source });
   return produceStream(context, services.producer, exchange, { ...write, source: encodeEach(source, withSchema) });
 }
@@ -207,6 +194,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
   checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
+  const identity = identityOf(request);
   const { recordBytes } = limits;
   const found = request.services.schemasOf(request.params.topic);
   const own = found instanceof Promise ? await found : found;
@@ -215,10 +203,8 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
     ? null
     : csvSource(type, withOwnSchemas(request.query, own), options, recordBytes);
   if (rows !== null) return produceStreamed({ request, reply }, options, await rows, own);
-  const keySeparator = request.headers[KEY_SEPARATOR_HEADER]?.toString();
-  const source = valueSource({ type, split: request.query.split, options, recordBytes, keySeparator });
+  const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
-  const identity = identityOf(request);
   const given = await readWholeBody(request, limits);
   const body = isTextType(type) ? toUtf8(given, type.charset) : given;
   const waiting =
@@ -404,6 +390,7 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
+  const identity = identityOf(request);
   const withKey = (envelope: Envelope): Envelope => {
     if (options.key === null && options.partition === null) return envelope;
     const { record, partition } = envelope;
@@ -427,7 +414,6 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
         hint: "send envelopes with Content-Type: application/json; to store the whole body as one value, use /values",
       },
     );
-  const identity = identityOf(request);
   const body = toUtf8(await readWholeBody(request, limits), type.charset);
   const waiting = chargeList(request, recordsExpansion([body], listOptions(request, options, own)));
   if (waiting !== undefined) await waiting;

@@ -29,8 +29,6 @@ interface JsonBody {
 interface ValuesBody extends JsonBody {
   readonly split: ValuesQuery["split"];
   readonly options: WriteOptions;
-  /** In hexadecimal (NU6). */
-  readonly keySeparator?: string | undefined;
 }
 
 /** Converts each CSV row to a JSON object. Returns null if the body is not to be read as CSV rows. */
@@ -96,20 +94,7 @@ export function valueSource(body: ValuesBody): StreamSource<FileLine | FileError
   if (json !== null || split === undefined) return json;
   if (!LINES.has(type.name)) throwProblem(notSplit(split, "text/plain", type));
   const splitter = lineSplitter(body, type.name === "application/octet-stream" ? "bytes" : "lines");
-  const parse = body.keySeparator === undefined ? unchanged : keyedLineParser(body.keySeparator, options);
-  return { splitter, parse, continuesAfterInvalid: true };
-}
-
-function keyedLineParser(hex: string, { partition }: WriteOptions): StreamSource<FileLine | FileError>["parse"] {
-  if (!/^(?:[\da-f]{2})+$/.test(hex)) rejectParameter("Vitrine-Key-Separator", "must be bytes in hexadecimal");
-  const separator = Buffer.from(hex, "hex");
-  return (piece, timestampMs) => {
-    const { bytes, line } = valid(piece);
-    const at = Buffer.prototype.indexOf.call(bytes, separator) as number;
-    if (at === -1) rejectParameter("Vitrine-Key-Separator", `is missing in line ${line}`);
-    const [key, value] = [bytes.subarray(0, at), bytes.subarray(at + separator.length)];
-    return { record: { key, value, headers: NO_HEADERS, timestampMs }, partition };
-  };
+  return { splitter, parse: unchanged, continuesAfterInvalid: true };
 }
 
 function notSplit(split: string, takes: string, { name }: MediaType) {

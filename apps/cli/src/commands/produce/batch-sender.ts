@@ -3,13 +3,14 @@
  *
  * Only one request is in flight, so records keep their order, and nothing is sent after a failure. The records that are
  * added meanwhile become the next batch. No timer delays a record.
+ *
+ * A stream cannot have an idempotency key. So during an outage, a batch is sent again only if none of it was written.
  */
-import type { Problem } from "@vitrine/api";
+import type { ProduceReply, ReceiptLine } from "@vitrine/api";
 import { isLoopback } from "@vitrine/core";
-import { recordsUpToFailure } from "@vitrine/live-client";
-import { ApiError, type ClusterApi, problemText } from "@vitrine/app-server/cluster-api";
-import { BatchOutcome, receiptsOf } from "./batch-outcome.ts";
-import { BatchWriter, type WriterOptions } from "./batch-writer.ts";
+import { type CallOptions, receiptsOfFailure, recordsUpToFailure } from "@vitrine/live-client";
+import { ApiError, type ClusterApi, problemText, retrying, topicPath } from "@vitrine/app-server/cluster-api";
+import { isAbort, warnOfRetry } from "../run-command.ts";
 import { Batch, type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 
 /**
@@ -19,13 +20,13 @@ import { Batch, type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 const LOCAL_BATCH_BYTES_MAX = 8_000_000;
 const BATCH_MS = 5_000;
 const ERRORS_MAX = 10;
+/** One summary instead of a receipt for each record, and no further line after an invalid one. */
+const PREFER = { prefer: "return=minimal, handling=strict" };
 
 export interface InputError {
   readonly line: number;
   readonly message: string;
 }
-
-export type LineRange = readonly [first: number, last: number];
 
 export interface ProduceTotals {
   written: number;
@@ -34,32 +35,32 @@ export interface ProduceTotals {
   unconfirmed: number;
   /** The last input line that the server may have read. */
   last_line: number;
-  /** Up to `last_line`, all other lines were written. */
-  readonly rejected_lines: LineRange[];
-  readonly unconfirmed_lines: LineRange[];
   readonly errors: InputError[];
 }
 
-interface SenderOptions extends WriterOptions {
+interface Summary extends ProduceReply {
+  /** Absent for a JSON body. */
+  readonly taken?: number;
+  /** Only a server of 0.6.0 responds with a summary although records have failed. */
+  readonly errors?: readonly { readonly n: number; readonly problem: NonNullable<ReceiptLine["error"]> }[];
+}
+
+interface SenderOptions {
+  readonly query: NonNullable<CallOptions["query"]>;
+  /** The request in flight is completed, and no other is sent. */
+  readonly signal: AbortSignal;
   /** Called after each batch that was written. */
   readonly onWritten: () => void;
 }
 
 export class BatchSender {
-  readonly totals: ProduceTotals = {
-    written: 0,
-    rejected: 0,
-    unconfirmed: 0,
-    last_line: 0,
-    rejected_lines: [],
-    unconfirmed_lines: [],
-    errors: [],
-  };
+  readonly totals: ProduceTotals = { written: 0, rejected: 0, unconfirmed: 0, last_line: 0, errors: [] };
   /** Offset of the last record written to each partition. */
   readonly lastOffsets = new Map<number, number>();
   /** Aborted by a failure too. */
   readonly stopped: AbortSignal;
-  readonly writer: BatchWriter;
+  readonly #api: ClusterApi;
+  readonly #path: string;
   readonly #options: SenderOptions;
   readonly #failure = new AbortController();
   readonly #bufferBytes: number;
@@ -70,7 +71,8 @@ export class BatchSender {
   #batchBytesMax = LINE_BYTES_MAX;
 
   constructor(api: ClusterApi, topic: string, options: SenderOptions) {
-    this.writer = new BatchWriter(api, topic, options);
+    this.#api = api;
+    this.#path = topicPath(topic);
     this.#options = options;
     this.#bufferBytes = isLoopback(new URL(api.location.url).hostname) ? LOCAL_BATCH_BYTES_MAX : LINE_BYTES_MAX;
     this.stopped = AbortSignal.any([options.signal, this.#failure.signal]);
@@ -118,42 +120,72 @@ export class BatchSender {
 
   /** Returns false if any record was not written. Throws if the request as a whole failed. */
   async #write(batch: Batch): Promise<boolean> {
-    const writtenBefore = this.totals.written;
+    const { totals } = this;
+    const before = { ...totals };
     const startMs = performance.now();
-    const outcome = new BatchOutcome(batch.lines.length);
     let count = batch.lines.length;
     try {
-      const { errors = [] } = await this.writer.write(batch, outcome);
-      for (const { n, problem } of errors) this.#addError(batch.lines[n]!, problem);
+      await this.#deliver(batch).then(
+        ({ taken = count, offsets, errors = [] }) => {
+          totals.written += taken;
+          for (const { partition, last_offset } of offsets) this.lastOffsets.set(partition, last_offset);
+          for (const { n, problem } of errors) this.#count({ n, error: problem }, batch);
+        },
+        (error: unknown) => {
+          // The server stops at an invalid record, and has not read those after it.
+          count = recordsUpToFailure(error, count);
+          for (const line of receiptsOfFailure(error, count).trimEnd().split("\n"))
+            this.#count(JSON.parse(line) as ReceiptLine, batch);
+        },
+      );
     } catch (error) {
-      const receipts = error instanceof ApiError ? receiptsOf(error.problem) : [];
-      if (receipts.length === 0) throw error;
-      // The server stops at an invalid record, and has not read those after it.
-      count = Math.max(recordsUpToFailure(error, count), outcome.reachedCount);
-      const failed = receipts.filter((receipt) => receipt.error !== undefined);
-      for (const receipt of failed) this.#addError(batch.lines[receipt.n!]!, receipt.error!);
-      if (failed.length === 0) this.#addError(batch.lines[count - 1]!, (error as ApiError).problem);
+      if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += count;
+      throw error;
     } finally {
-      this.#count(batch, outcome, count);
+      totals.last_line = batch.lastLines[count - 1]!;
+      totals.unconfirmed += count - (totals.written - before.written) - (totals.rejected - before.rejected);
     }
     this.#batchBytesMax = Math.max(LINE_BYTES_MAX, (batch.body.length * BATCH_MS) / (performance.now() - startMs));
     if (batch.buffer.length === this.#bufferBytes) this.#spare = batch.buffer;
-    return this.totals.written - writtenBefore === batch.lines.length;
+    return totals.written - before.written === batch.lines.length;
   }
 
-  #count({ lines, lastLines }: Batch, outcome: BatchOutcome, count: number): void {
-    const { totals } = this;
-    totals.last_line = lastLines[count - 1]!;
-    for (const [partition, offset] of outcome.lastOffsets) this.lastOffsets.set(partition, offset);
-    for (const { state, first, last } of outcome.runs(count)) {
-      totals[state] += last - first + 1;
-      if (state !== "written") totals[`${state}_lines`].push([lines[first]!, lastLines[last]!]);
+  /** An interruption between two attempts leaves the batch with the error of the first. */
+  async #deliver(batch: Batch): Promise<Summary> {
+    let outage: unknown;
+    const onRetry = (error: ApiError) => warnOfRetry((outage = error));
+    try {
+      return await retrying(() => this.#post(batch), { signal: this.#options.signal, onRetry, isIdempotent: false });
+    } catch (error) {
+      throw isAbort(error) ? outage : error;
     }
   }
 
-  #addError(line: number, problem: Pick<Problem, "detail" | "hint">): void {
-    // The server counts the lines of the request, not those of the input.
-    const message = problemText(problem).replace(/^line \d+/, "the record");
-    if (this.totals.errors.length < ERRORS_MAX) this.totals.errors.push({ line, message });
+  #post({ form, isLarge, body }: Batch): Promise<Summary> {
+    const post = (route: string, contentType: string, query: CallOptions["query"] = {}) =>
+      this.#api.json<Summary>("POST", `${this.#path}/${route}`, {
+        body,
+        contentType,
+        headers: PREFER,
+        awaitsContinue: true,
+        query: { ...this.#options.query, ...query },
+      });
+    if (form === "value") return post("values", "application/octet-stream", { split: "lines" });
+    if (form === "envelope") return post("records", isLarge ? "application/json" : "application/x-ndjson");
+    const types = form.types() ?? undefined;
+    return post("records", `text/csv; header=${form.hasHeader ? "present" : "absent"}`, { types });
+  }
+
+  #count({ n = 0, error, records = 1, partition, offset, last_offset }: ReceiptLine, { lines }: Batch): void {
+    const { totals } = this;
+    if (error !== undefined) {
+      if (error.side_effects === "none") totals.rejected += records;
+      // The server counts the lines of the request, not those of the input.
+      const message = problemText(error).replace(/^line \d+/, "the record");
+      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line: lines[n]!, message });
+    } else if (partition !== undefined && offset !== undefined) {
+      totals.written += records;
+      this.lastOffsets.set(partition, last_offset ?? offset);
+    }
   }
 }

@@ -12,18 +12,12 @@ export interface CsvForm {
   readonly types: () => string | null;
 }
 
-/** Lines that the server splits into key and value. */
-export interface KeyedForm {
-  readonly head: "";
-  readonly keySeparator: Buffer;
-}
-
 export interface InputRecord {
   readonly line: number;
   /** Greater than `line` for a CSV row with line breaks in its cells. */
   readonly lastLine: number;
-  readonly form: "value" | "envelope" | KeyedForm | CsvForm;
-  /** A value or a keyed line has no LF, and at most `LINE_BYTES_MAX` bytes. */
+  readonly form: "value" | "envelope" | CsvForm;
+  /** A value has no LF, and at most `LINE_BYTES_MAX` bytes. */
   readonly bytes: Uint8Array;
 }
 

@@ -67,7 +67,7 @@ test("rows that were held for separator detection are returned before an error a
 test("with a key schema alone, the rows reach the server with the types of the whole input", () => {
   const reader = csvReader({ key: "id", keySchema: "latest" });
   const [first] = [...reader.read(Buffer.from("id;zip;net\n1;94107;2\n2;02134;9,5\n")), ...reader.read("end")];
-  expect(
-    first && "form" in first && typeof first.form === "object" && "types" in first.form && first.form.types(),
-  ).toBe("id:number,zip:text,net:decimal-comma");
+  expect(first && "form" in first && typeof first.form === "object" && first.form.types()).toBe(
+    "id:number,zip:text,net:decimal-comma",
+  );
 });

@@ -3,7 +3,7 @@ import { CommandError } from "@vitrine/app-server/command-error";
 import { FileError, type FileLine, type FileReader, LineReader, type OptionSpelling } from "@vitrine/formats/files";
 import { orFileError, UTF8 } from "@vitrine/formats/files";
 import { isJson } from "../is-json.ts";
-import { type InputRecord, type KeyedForm, LINE_BYTES_MAX } from "./batch.ts";
+import { type InputRecord, LINE_BYTES_MAX } from "./batch.ts";
 import type { InputError } from "./batch-sender.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
 
@@ -53,8 +53,7 @@ export function inputReader<Item extends { readonly line: number }>(
   };
 }
 
-/** `splitsKeys`: whether the server is known to take keyed lines. */
-export function lineReader(options: InputOptions, splitsKeys: () => boolean): InputReader {
+export function lineReader(options: InputOptions): InputReader {
   const { format = "lines", charset = null } = options;
   const open = () =>
     format === "whole"
@@ -65,22 +64,13 @@ export function lineReader(options: InputOptions, splitsKeys: () => boolean): In
           recordBytesMax: RECORD_BYTES_MAX,
         });
   // The server stores such lines as they are, which costs much less than an envelope.
-  const { key, keySeparator, keySchema, header, tombstone } = options;
+  const { key, keySeparator, header, tombstone } = options;
   const isBare =
     (format === "lines" || format === "ndjson") && (key ?? keySeparator ?? header ?? tombstone) === undefined;
-  // An envelope marks binary data and the JSON of a key, which matters to a schema.
-  const isKeyed = format === "lines" && keySeparator !== undefined && (header ?? tombstone ?? keySchema) === undefined;
-  const keyed: KeyedForm | null = isKeyed ? { head: "", keySeparator: Buffer.from(keySeparator) } : null;
-  const formOf = (bytes: Uint8Array): InputRecord["form"] => {
-    if (bytes.length > LINE_BYTES_MAX) return "envelope";
-    if (keyed === null || !splitsKeys()) return isBare ? "value" : "envelope";
-    return Buffer.prototype.includes.call(bytes, keyed.keySeparator) ? keyed : "envelope";
-  };
   const convert = ({ line, bytes }: FileLine): InputRecord | null => {
     if (line === 1) checkFirstLine(Buffer.from(bytes), options);
     if (format === "ndjson" && !isJson(UTF8.decode(bytes, line))) throw new CommandError("the line is not valid JSON");
-    const form = formOf(bytes);
-    if (form !== "envelope") return { line, lastLine: line, form, bytes };
+    if (isBare && bytes.length <= LINE_BYTES_MAX) return { line, lastLine: line, form: "value", bytes };
     const text = toEnvelope(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), options);
     return text === null ? null : { line, lastLine: line, form: "envelope", bytes: Buffer.from(text) };
   };

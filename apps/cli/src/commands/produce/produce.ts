@@ -7,7 +7,7 @@ import type { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { escapeText } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
-import { BatchSender, type InputError, type LineRange } from "./batch-sender.ts";
+import { BatchSender, type InputError } from "./batch-sender.ts";
 import type { CsvInputOptions } from "./csv-reader.ts";
 import { type InputReader, lineReader } from "./input-reader.ts";
 import { SupersededRecords } from "./superseded-records.ts";
@@ -33,7 +33,7 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
   // The other formats do not load the CSV reader.
   const reader = isCsv
     ? (await import("./csv-reader.ts")).csvReader(options)
-    : lineReader({ ...options, ...(superseded && { superseded }) }, () => sender.writer.splitsKeys);
+    : lineReader({ ...options, ...(superseded && { superseded }) });
   const csvQuery = isCsv && (schema ?? key_schema) !== undefined ? { key: options.key } : {};
   const query = { partition, raw, schema, message, key_schema, key_message, ...csvQuery };
   // Fails now, and not after the user has typed a record.
@@ -70,11 +70,9 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
   const written = `Produced ${counted(totals.written, "record")} to ${topic}${without}`;
   if (!isComplete) {
     process.exitCode ??= EXIT.failed;
-    const rejected = totals.rejected > 0 ? `; ${totals.rejected} rejected (${linesText(totals.rejected_lines)})` : "";
+    const rejected = totals.rejected > 0 ? `; ${totals.rejected} rejected` : "";
     const unconfirmed =
-      totals.unconfirmed > 0
-        ? `; ${totals.unconfirmed} unconfirmed, which may have been written (${linesText(totals.unconfirmed_lines)})`
-        : "";
+      totals.unconfirmed > 0 ? `; ${totals.unconfirmed} unconfirmed, which may have been written` : "";
     const rest = totals.last_line === 0 ? "Nothing was sent." : `Nothing after line ${totals.last_line} was sent.`;
     warn(`${written}${rejected}${unconfirmed}. ${rest}`);
   }
@@ -85,11 +83,6 @@ export async function produce(api: ClusterApi, topic: string, given: ProduceOpti
       { topic, complete: isComplete, ...totals, ...(leftOut > 0 && { superseded: leftOut }), last_offsets },
       `${escapeText(written)}.`,
     );
-}
-
-function linesText(ranges: readonly LineRange[]): string {
-  const text = ranges.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(", ");
-  return `${/^\d+$/.test(text) ? "line" : "lines"} ${text}`;
 }
 
 async function isCompacted(api: ClusterApi, topic: string): Promise<boolean> {

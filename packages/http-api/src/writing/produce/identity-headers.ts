@@ -29,7 +29,7 @@ export const WriteIdentityHeaders = Type.Object({
 });
 
 const NAME_LENGTH_MAX = 255;
-export const EPOCH_MAX = 32_767;
+const EPOCH_MAX = 32_767;
 const SEQUENCE_MAX = 0x7fff_ffff;
 
 /** Returns null if the request has no identity. Rejects an incomplete one with 422. */
@@ -59,7 +59,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
   };
 }
 
-export function nameOf(header: string, value: string): string {
+function nameOf(header: string, value: string): string {
   if (value === "" || value.length > NAME_LENGTH_MAX)
     rejectParameter(header, `must have 1 to ${NAME_LENGTH_MAX} characters`);
   return value;

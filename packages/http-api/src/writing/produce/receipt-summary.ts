@@ -56,10 +56,7 @@ export class ReceiptSummary implements ReceiptSink {
 
   rejected(n: number, problem: Problem): void {
     const last = this.#rejected.at(-1);
-    const follows =
-      last?.lastN === n - 1 &&
-      last.problem.detail === problem.detail &&
-      last.problem.side_effects === problem.side_effects;
+    const follows = last?.lastN === n - 1 && last.problem.detail === problem.detail;
     if (follows) extend(last, n);
     else if (this.#rejected.length < ERRORS_MAX) this.#rejected.push({ n, lastN: n, records: 1, problem });
     else if (this.#moreRejected === null) this.#moreRejected = { n, lastN: n, records: 1, problem, ranges: [[n, n]] };

@@ -27,7 +27,6 @@ import type { RequestContext } from "../../options.ts";
 import { StreamPlacement } from "../placement/stream-placement.ts";
 import type { PlacementCaller, PlacementPlan } from "../placement/placement-plan.ts";
 import { isOutage } from "./incomplete-write.ts";
-import { BLOCK_RECORDS_MAX, type NumberedUpload } from "./numbered-upload.ts";
 import { Submission, ReceiptQueue } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
@@ -101,14 +100,13 @@ export class StreamRun<Piece> {
   async read(request: Upload): Promise<void> {
     const { limits } = this.#context;
     const { splitter } = this.#write.source;
-    const { isBuffered, numbered } = this.#write;
+    const { isBuffered } = this.#write;
     const bodyLimits = isBuffered
       ? { bytesMax: limits.bufferedBodyBytes, idleMs: limits.bufferedBodyIdleMs }
       : { bytesMax: null, idleMs: limits.streamIdleMs };
-    const arriving = bodyChunks(request.raw, bodyLimits);
-    const chunks = numbered?.blocks(arriving) ?? arriving;
+    const chunks = bodyChunks(request.raw, bodyLimits);
     // A body of known length is a file, whose types should not depend on the speed of the network.
-    const isPipe = !isFile(request) && numbered === undefined;
+    const isPipe = !isFile(request);
     const produce = async (recordsMax: number, split: () => readonly Piece[] | Promise<readonly Piece[]>) => {
       await this.#splitAndProduce(recordsMax, split, request);
       const problem = this.hasInvalidEnd ? null : splitter.problem();
@@ -121,16 +119,15 @@ export class StreamRun<Piece> {
         for await (const chunk of isPipe ? withReleases(chunks, splitter) : chunks) {
           this.isWaitingForSender = false;
           this.bytes += chunk?.length ?? 0;
-          const recordsMax = isBuffered ? 0 : Math.min(chunk?.length ?? 0, numbered ? BLOCK_RECORDS_MAX : Infinity);
+          const recordsMax = isBuffered ? 0 : (chunk?.length ?? 0);
           isReadable = await produce(recordsMax, () => (chunk === null ? splitter.release() : splitter.push(chunk)));
           if (!isReadable) break;
           await this.#waitForCapacity();
           this.isWaitingForSender = true;
         }
       } catch (error) {
-        // The complete records of a truncated body are produced too, unless a retry would batch them differently.
-        if (error instanceof IncompleteBodyError && numbered === undefined && splitter.isHolding())
-          await produce(0, () => splitter.release());
+        // The complete records of a truncated body are produced too.
+        if (error instanceof IncompleteBodyError && splitter.isHolding()) await produce(0, () => splitter.release());
         throw error;
       }
       if (isReadable) await produce(isBuffered ? Math.min(this.bytes, ELEMENTS_MAX) : 0, () => splitter.end());
@@ -186,13 +183,11 @@ export class StreamRun<Piece> {
   }
 
   async #produce(pieces: readonly Piece[], request: Upload): Promise<void> {
-    // A retry must not see partitions that were added after its layout was checked (NU2).
-    const isResent = this.#write.numbered?.isResent === true;
-    let topic = (isResent ? undefined : this.#context.engine.topicById(this.#write.topic.topicId)) ?? this.#write.topic;
+    let topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
     const items = this.#parse(pieces, topic, request);
     const count = topic.partitions.length;
     const isUnknown = (item: Item) => "record" in item && (item.partition ?? -1) >= count;
-    if (!isResent && count !== this.#awaitedCount && items.some(isUnknown)) {
+    if (count !== this.#awaitedCount && items.some(isUnknown)) {
       this.#awaitedCount = count;
       const wanted = items.map((item) => ("record" in item ? item.partition : null));
       topic = await awaitPartitions(this.#context.engine, topic, wanted);
@@ -226,7 +221,7 @@ export class StreamRun<Piece> {
   #submit(items: readonly Item[], topic: TopicInfo, plan: PlacementPlan | undefined): void {
     const runs = new Map<number, Run>();
     /** Chosen once, so that a chunk's records without a key share a batch. */
-    let sticky = this.#write.numbered?.keylessPartition ?? null;
+    let sticky: number | null = null;
     let run: Run | undefined;
     const append = (partition: number, record: NewRecord): Submission => {
       if (run?.submission.partition !== partition) run = runs.get(partition);
@@ -283,7 +278,7 @@ export class StreamRun<Piece> {
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
     const delivery = { topic, partition: submission.partition, acks, timeoutMs, writerName, shouldWithdraw };
-    (this.#write.numbered ?? this.#producer).sendEach(delivery, records, (index, count, outcome) => {
+    this.#producer.sendEach(delivery, records, (index, count, outcome) => {
       submission.onOutcome(index, count, outcome);
       if (!outcome.ok && !isOutage(problemOf(outcome.failure))) this.#noteInvalid();
       left -= count;
@@ -337,7 +332,6 @@ export interface StreamWrite<Piece> {
   readonly source: StreamSource<Piece>;
   /** The splitter holds the whole body in memory. */
   readonly isBuffered: boolean;
-  readonly numbered?: NumberedUpload | undefined;
 }
 
 /** How one body becomes records. */

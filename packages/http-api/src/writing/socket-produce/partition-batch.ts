@@ -1,6 +1,5 @@
 /** Sends a frame's writes for one partition in as few batches as its leader accepts (WP2). */
-import { failureOf, isRecordFailure } from "@vitrine/kafka-client";
-import type { BatchIdentity, Delivery, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
+import { isRecordFailure, type NewRecord, type ProduceOutcome } from "@vitrine/kafka-client";
 import type { WriteOutcome } from "../conditions/conditional-writer.ts";
 import type { Condition } from "../conditions/write-condition.ts";
 
@@ -12,35 +11,6 @@ export interface Part {
 }
 
 type Send = (records: readonly NewRecord[], sequence: number) => Promise<ProduceOutcome>;
-
-interface IdentifiedBatch {
-  readonly delivery: Delivery;
-  readonly records: readonly NewRecord[];
-  readonly identity: BatchIdentity;
-  readonly isResent: boolean;
-}
-
-/** Sends a batch that its caller may send again. Its outcome is unknown if the leader cannot recognize it (WP5). */
-export async function sendRecognizably(
-  producer: Producer,
-  { delivery, records, identity, isResent }: IdentifiedBatch,
-): Promise<ProduceOutcome> {
-  const outcome = await producer.send(delivery, records, { kind: "batch", ...identity });
-  if (outcome.ok) return outcome;
-  const { error, sideEffects } = outcome.failure;
-  const { topic, partition } = delivery;
-  if (error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH")
-    return { ok: false, failure: unrecognized(`${topic.name}-${partition} has other batches of this producer`) };
-  if (error !== "CLUSTER_AUTHORIZATION_FAILED" || sideEffects !== "none") return outcome;
-  // Kafka before 2.8 requires IDEMPOTENT_WRITE for a batch with a producer id (PR10).
-  if (!isResent) return producer.send(delivery, records);
-  return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
-}
-
-export function unrecognized(reason: string) {
-  const message = `the write cannot be repeated safely: ${reason}. Check whether its records were written`;
-  return failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, { retriable: false, sideEffects: "possible" });
-}
 
 export async function sendParts(all: readonly Part[], send: Send): Promise<void> {
   const batches = [all];

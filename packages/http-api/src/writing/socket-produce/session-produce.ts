@@ -10,7 +10,7 @@ import {
 } from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { awaitPartitions, producerIdOf, untilMetadata, WITHDRAWN } from "@vitrine/kafka-client";
+import { awaitPartitions, failureOf, producerIdOf, untilMetadata, WITHDRAWN } from "@vitrine/kafka-client";
 import { bodyMemory } from "@vitrine/http-server";
 import { rejectIfNeverConnected } from "../../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../../access/catching-up.ts";
@@ -27,7 +27,7 @@ import type { SubscriptionHost, SessionConnection } from "../../reading/subscrip
 import { needsPlan, planPlacement } from "../placement/placement-plan.ts";
 import { hasCondition, type PartitionSender, sendConditionalParts } from "./conditional-parts.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
-import { type Part, sendParts, sendRecognizably, unrecognized } from "./partition-batch.ts";
+import { type Part, sendParts } from "./partition-batch.ts";
 import { requireRetainedState, STATE_CONFIGS } from "./state-topic.ts";
 
 export interface ProduceHost extends Pick<SubscriptionHost, "engine" | "context"> {
@@ -192,13 +192,16 @@ export class SessionProduce {
       if (producer === undefined && this.#withdrawn.has(name)) return { ok: false, failure: WITHDRAWN };
       if (producer === undefined) return services.producer.send(delivery, records);
       const kind = path === undefined ? "socket" : `socket ${partition} ${path}`;
-      const identity = {
-        producerId: producerIdOf(kind, owner, producer.id),
-        producerEpoch: producer.seq,
-        baseSequence,
-      };
-      const isResent = producer.resent_partitions !== undefined;
-      return sendRecognizably(services.producer, { delivery, records, identity, isResent });
+      const identity = { producerId: producerIdOf(kind, owner, producer.id), producerEpoch: producer.seq };
+      const outcome = await services.producer.send(delivery, records, { kind: "batch", ...identity, baseSequence });
+      if (outcome.ok) return outcome;
+      const { error, sideEffects } = outcome.failure;
+      if (error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH")
+        return { ok: false, failure: unrecognized(`${topic.name}-${partition} has other batches of this producer`) };
+      if (error !== "CLUSTER_AUTHORIZATION_FAILED" || sideEffects !== "none") return outcome;
+      // Kafka before 2.8 requires IDEMPOTENT_WRITE for a batch with a producer id (PR10).
+      if (producer.resent_partitions === undefined) return services.producer.send(delivery, records);
+      return { ok: false, failure: unrecognized("the cluster forbids idempotent writes") };
     };
     return { send, delivery: () => ({ ...target, timeoutMs: remainingMs(deadlineMs) }) };
   }
@@ -230,6 +233,11 @@ function sendToPartition({ frame: { producer }, services }: Pending, parts: read
 /** In whole seconds, because error messages state it. */
 function remainingMs(deadlineMs: number): number {
   return Math.max(1, Math.ceil((deadlineMs - performance.now()) / 1_000) * 1_000);
+}
+
+function unrecognized(reason: string) {
+  const message = `the write cannot be repeated safely: ${reason}. Check whether its records were written`;
+  return failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, { retriable: false, sideEffects: "possible" });
 }
 
 function rejectBusy(detail: string): never {
