@@ -42,7 +42,7 @@ test("IK1 a retry returns the first offsets, also after leaders have moved, fail
   const { cluster, call, leaders, write, grow, storedAt } = await scene(...REPLICATED);
   const offsets = (await write("a")).json.offsets.map((one) => ({ ...one, timestamp: null }));
   expect([leaders(), offsets.length]).toEqual([[1, 2, 3], 3]);
-  const changes = [
+  const changes: (() => unknown)[] = [
     () => grow(5),
     () => call("POST", "/topics/t/partitions/0/leader?broker=3"),
     () => cluster.kill(3),
