@@ -7,6 +7,7 @@ import { createCodec } from "../formats/create-codec.ts";
 import { testsOfParts } from "../formats/infer-wider.ts";
 import { NULL_GROUP } from "../formats/keys.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
+import { rejectingRounded } from "../formats/rounding-checks.ts";
 import { formatName } from "../language/names.ts";
 import type { PseudoColumn } from "../planner/plan.ts";
 import { epochUnitAdvice } from "../values/epoch-unit.ts";
@@ -172,5 +173,14 @@ export function withEpochUnitChecks(
     ...rows,
     timestampOf: rows.timestampOf && inEpochMs(layout, rows.timestampOf, isPersistent),
     rowOf: check === null ? rows.rowOf : (record, position) => check(rows.rowOf(record, position)),
+  };
+}
+
+/** For an undeclared topic, whose inferred DOUBLE columns must not change a number (XQ8). */
+export function withRoundingChecks(rows: SourceRows, source: SourceDefinition): SourceRows {
+  return {
+    ...rows,
+    key: rejectingRounded(rows.key, source, "key", (key) => (key === null ? null : columnsOfKey(key))),
+    value: rejectingRounded(rows.value, source, "value", (value) => value),
   };
 }

@@ -6,10 +6,9 @@ import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import type { BuildContext, Changes, RowKey } from "./flows.ts";
 import { InvalidTimestamp } from "./problems.ts";
-import { withRoundingChecks } from "./rounding-checks.ts";
 import { RowFlaws } from "./row-flaws.ts";
 import { notBeyond, type TimestampReader } from "./row-time.ts";
-import { type DecodedRecord, sourceRows, withEpochUnitChecks } from "./source-rows.ts";
+import { type DecodedRecord, sourceRows, withEpochUnitChecks, withRoundingChecks } from "./source-rows.ts";
 
 function extractorOf(
   strict: TimestampReader,

@@ -1,23 +1,13 @@
 /** A record does not fit an undeclared topic's columns if an inferred DOUBLE would change one of its numbers (XQ8). */
 import type { Serde } from "@vitrine/streams";
 import type { SourceDefinition } from "../catalog/definitions.ts";
-import { roundingTest, widenLayout } from "../formats/infer-wider.ts";
 import { ValueError } from "../language/errors.ts";
 import { isSameType } from "../language/types.ts";
 import type { Row } from "../values/value.ts";
-import { columnsOfKey } from "./flows.ts";
-import type { SourceRows } from "./source-rows.ts";
+import { roundingTest, widenLayout } from "./infer-wider.ts";
 
-/** Its serdes throw a `ValueError` for such a record. Only a suspicious record is parsed again. */
-export function withRoundingChecks(rows: SourceRows, source: SourceDefinition): SourceRows {
-  return {
-    ...rows,
-    key: checking(rows.key, source, "key", (key) => (key === null ? null : columnsOfKey(key))),
-    value: checking(rows.value, source, "value", (value) => value),
-  };
-}
-
-function checking<Data>(
+/** The serde throws a `ValueError` for such a record. Only a suspicious record is parsed again. */
+export function rejectingRounded<Data>(
   serde: Serde<Data>,
   source: SourceDefinition,
   part: "key" | "value",
