@@ -10,7 +10,7 @@ const POLL = { timeout: 120_000, interval: 500 };
 const BATCH_ROWS = 3_000;
 const PRINTED_DATABASE = "postgresql://127.0.0.1:5432/shop?user=shop&password=secret";
 const REFERENCE = `SELECT date_trunc('hour', paid_at) AS windowstart, COALESCE(region, 'unknown') AS region,
-  count(*) AS payments, trim_scale(sum(amount)) AS total
+  count(*) AS payments, sum(amount) AS total
   FROM (SELECT DISTINCT * FROM sent) p LEFT JOIN customers c ON p.customer = c.id GROUP BY 1, 2 ORDER BY 1, 2`;
 
 /** Three days in no order, with copies within and across batches. A tenth of the customers is unknown. */
@@ -54,7 +54,7 @@ describeWith(findProgram("postgres"), "the stream processing guide", ({ path }) 
     expect(stdout + stderr).not.toContain("has retention");
     await guide.run("CREATE SINK CONNECTOR");
     await expectEqualTotals();
-    expect((await guide.run("psql")).stdout).toMatch(/Europe +\| +2 \| +160\.5$/m);
+    expect((await guide.run("psql")).stdout).toMatch(/Europe +\| +2 \| +160\.50$/m);
     await load(1);
     await expectEqualTotals();
     await guide.picture("/flow");
