@@ -3,7 +3,6 @@ import type { Column, TopicLayout } from "../catalog/definitions.ts";
 import { COLUMNS_MAX } from "../language/limits.ts";
 import { BYTES, DOUBLE, type Field, type SqlType, STRING } from "../language/types.ts";
 import type { Row, Value } from "../values/value.ts";
-import { mayHaveRoundedFraction } from "./double-digits.ts";
 import { matchNames, withoutSystemNames, withUpperCaseNames } from "./field-names.ts";
 import { inferJsonType, isJsonObject, UNSAMPLED } from "./infer-json.ts";
 import { decimalOfScale } from "./infer-labelled.ts";
@@ -98,19 +97,13 @@ export function unsampledTests(type: SqlType): ValueTest[] {
   );
 }
 
-/**
- * A quick test of whether a DOUBLE in a value may have lost digits of the JSON text from which it was read. Null if the
- * type has no DOUBLE. A rounded integer shows in its size, but 1.000000000000000001 only in the text.
- */
-export function roundingTest(type: SqlType): ((value: Value, json: string) => boolean) | null {
-  const sizeTests = testsOfParts(
+/** For each DOUBLE in the type, a test of whether a value there is so large that it may be a rounded integer. */
+export function roundingTests(type: SqlType): ValueTest[] {
+  return testsOfParts(
     type,
     ({ kind }) => kind === "DOUBLE",
     (value) => Math.abs(Number(value)) > Number.MAX_SAFE_INTEGER,
   );
-  if (sizeTests.length === 0) return null;
-  return (value, json) =>
-    value !== null && (sizeTests.some((isLarge) => isLarge(value)) || mayHaveRoundedFraction(json));
 }
 
 export function testsOfParts(type: SqlType, isTested: (part: SqlType) => boolean, partTest: ValueTest): ValueTest[] {
