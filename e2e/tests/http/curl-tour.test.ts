@@ -32,6 +32,7 @@ const INTRODUCED: Readonly<Record<string, string>> = {
   "-D": "4.0",
   "-fsS": "5.9",
   "-G": "7.8.1",
+  "-F": "5.0",
   "-H": "5.0",
   "-K": "4.10",
   "-N": "6.5",

@@ -43,7 +43,7 @@ export const PROBLEM_TYPES = {
   "invalid-csv": [400, "Invalid CSV", "The CSV cannot be parsed."],
   "unclear-csv": [422, "Ambiguous CSV", "The CSV can be read in several ways."],
   "column-names": [422, "Missing or duplicate column names", "Each CSV column needs a name of its own."],
-  "unknown-column": [422, "Unknown column", "An option names a column that the CSV lacks."],
+  "unknown-column": [422, "Unknown column", "An option names a column or field that the records lack."],
   "wrong-cell-count": [422, "Wrong number of CSV cells", "A row does not have one cell per column."],
   "column-type": [422, "Unclear column type", "The type of a CSV column is unclear or does not fit a cell."],
 

@@ -82,6 +82,12 @@ function defineProduce(program: Command): void {
         "keySeparator",
       ),
     )
+    .addOption(
+      new Option("--key-field <name>", "take each key from this top-level field or column of its value").conflicts([
+        "key",
+        "keySeparator",
+      ]),
+    )
     .option(
       "-K, --key-separator <text>",
       "split each line into key and value at the first occurrence of this text; \\t is a tab",

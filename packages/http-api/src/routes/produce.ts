@@ -33,6 +33,7 @@ import { mediaType } from "../body/media-type.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { bufferedBody, readBody } from "../body/read-body.ts";
 import { JSON_TYPES } from "../body/read-json.ts";
+import { keyOf, keysOfStream } from "../body/record-keys.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import {
   type Condition,
@@ -212,8 +213,14 @@ async function produceValues(request: WriteRequest, reply: FastifyReply, limits:
       ? chargeList(request, eventsExpansion(body, listOptions(request, options, own)))
       : chargeRequest(request.raw, valueExpansion(body));
   if (waiting !== undefined) await waiting;
+  const keyOfEvent = type.name === EVENT_BATCH ? keysOfStream(options) : null;
   const records = valuesOf(request, type, body).map(({ value, headers }, index) => ({
-    record: { key: options.key, value, headers, timestampMs: recordTimeMs() },
+    record: {
+      key: keyOfEvent ? keyOfEvent(value!) : keyOf(value, options),
+      value,
+      headers,
+      timestampMs: recordTimeMs(),
+    },
     partition: options.partition,
     pointer: `/${index}`,
     isRawValue: type.name === "application/octet-stream",
@@ -343,10 +350,11 @@ export async function readOneValue(request: FastifyRequest, type: MediaType, lim
 }
 
 /** How many copies of each record the later steps make, which the request is charged for before it is parsed. */
-function listOptions({ identity, query }: WriteRequest, { delayMs, followsKeys }: WriteOptions, own: SchemaParts) {
+function listOptions({ identity, query }: WriteRequest, options: WriteOptions, own: SchemaParts) {
+  const { delayMs, followsKeys, keyField } = options;
   const copies = Number(usesSchema(query, own)) + Number(delayMs > 0) + Number(identity.method === "page-token");
   // Following a key costs as much as the lookup of a tombstone.
-  return { copies: copies + (followsKeys ? 2 : 0), checkCount: identity.checkBatch };
+  return { copies: copies + Number(keyField !== null) + (followsKeys ? 2 : 0), checkCount: identity.checkBatch };
 }
 
 /** A list that exceeds its token's rate is rejected before it takes memory, or waits for it. */
@@ -392,9 +400,9 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply, limits
   const options = optionsOf(request);
   const identity = identityOf(request);
   const withKey = (envelope: Envelope): Envelope => {
-    if (options.key === null && options.partition === null) return envelope;
+    if ((options.key ?? options.keyField ?? options.partition) === null) return envelope;
     const { record, partition } = envelope;
-    const key = record.key ?? options.key;
+    const key = record.key ?? keyOf(record.value, options);
     return { ...envelope, record: { ...record, key }, partition: partition ?? options.partition };
   };
   const { recordBytes } = limits;

@@ -8,6 +8,7 @@ import { fileSplitter } from "../body/body-splitter.ts";
 import { jsonValue, parseRecordLine } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import type { MediaType } from "../body/media-type.ts";
+import { keysOfStream } from "../body/record-keys.ts";
 import { fileProblem, rejectingFileErrors } from "../body/text-encoding.ts";
 import type { StreamSource } from "../writing/produce/stream-run.ts";
 import type { ValuesQuery, WriteOptions } from "../writing/produce/write-options.ts";
@@ -54,7 +55,7 @@ async function loadCsvSource(
   { partition }: WriteOptions,
   recordBytes: number,
 ): Promise<StreamSource<CsvRecord | FileError>> {
-  const { key = null, separator, header_line: headerLine = null, types = null } = query;
+  const { key = query.key_field ?? null, separator, header_line: headerLine = null, types = null } = query;
   const { csvBodySplitter } = await import("../body/csv-body-splitter.ts");
   const splitter = csvBodySplitter({
     charset: type.charset,
@@ -83,8 +84,9 @@ const valid = <Item>(piece: Item | FileError): Item =>
 /** One value per line, json-seq item or array element. Returns null if the whole body is one value. */
 export function valueSource(body: ValuesBody): StreamSource<FileLine | FileError> | null {
   const { type, split, options } = body;
+  const keyOf = keysOfStream(options);
   const bare = (value: Uint8Array, timestampMs: number) => ({
-    record: { key: options.key, value, headers: NO_HEADERS, timestampMs },
+    record: { key: keyOf(value), value, headers: NO_HEADERS, timestampMs },
     partition: options.partition,
   });
   const unchanged = (piece: FileLine | FileError, nowMs: number) => bare(valid(piece).bytes, nowMs);

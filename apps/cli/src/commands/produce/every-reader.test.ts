@@ -204,6 +204,23 @@ test.each([
   }
 });
 
+test.each([
+  ["csv", "n,id\n1,a\n2,9007199254740993x\n3,\n", ""],
+  ["ndjson", '\n{"id":"a"}\n{"id":"9007199254740993x"}\n{"id":null}', ""],
+  ["ndjson", '{"id":"a"}\n{"id":"9007199254740993x"}\n{"id":null}', " --header h=1"],
+  ["lines", '{"id":"a"}\n{"id":"9007199254740993x"}\n{"id":null}', ""],
+])("the command takes keys from a field of %s %j%s", async (format, input, more) => {
+  const topic = `t${topics++}`;
+  const command = `produce ${topic} --file INPUT --format ${format}${more}`;
+  if (format !== "csv") {
+    const { stderr } = await run(`${command} --key id`, { input, exitCode: 1 });
+    expect(stderr).toContain("replace --key with --key-field");
+  }
+  await run(`${command} --key-field id`, { input });
+  const { records } = JSON.parse(await http.text("GET", `/topics/${topic}/records`)) as { records: { key: unknown }[] };
+  expect(records.map(({ key }) => key)).toEqual(["a", "9007199254740993x", null]);
+});
+
 test.each<[Format, string[], RegExp]>([
   ["csv", ["Sales", "", "id;n", "1;2"], /line 1 may be a title, because it does not have the columns of line 3/i],
   ["csv", ["id;n", "1;1.249", "2;980"], /"1.249" in column "n" of line 2 is ambiguous/],

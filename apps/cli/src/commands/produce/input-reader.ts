@@ -67,8 +67,10 @@ export function lineReader(options: InputOptions): InputReader {
   const { key, keySeparator, header, tombstone } = options;
   const isBare =
     (format === "lines" || format === "ndjson") && (key ?? keySeparator ?? header ?? tombstone) === undefined;
+  let isFirst = true;
   const convert = ({ line, bytes }: FileLine): InputRecord | null => {
-    if (line === 1) checkFirstLine(Buffer.from(bytes), options);
+    if (isFirst) checkFirstLine(Buffer.from(bytes), options);
+    isFirst = false;
     if (format === "ndjson" && !isJson(UTF8.decode(bytes, line))) throw new CommandError("the line is not valid JSON");
     if (isBare && bytes.length <= LINE_BYTES_MAX) return { line, lastLine: line, form: "value", bytes };
     const text = toEnvelope(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), options);

@@ -122,8 +122,15 @@ function withHeaders(json: string | undefined, added: readonly (readonly [string
   return JSON.stringify([...(Array.isArray(own) ? (own as unknown[]) : Object.entries(own!)), ...added]);
 }
 
-/** Throws if the first line shows that the default format does not match the input. */
-export function checkFirstLine(line: Buffer, { format }: InputOptions): void {
+/** Throws if the first line shows that the options were meant for other input. */
+export function checkFirstLine(line: Buffer, { format, key }: InputOptions): void {
+  // With one key for all records, compaction would keep only the last.
+  const text = key === undefined || format === "envelopes" || format === "whole" ? "" : line.toString().trim();
+  if (text.startsWith("{") && isJson(text) && memberSlices(text, 0).has(key!))
+    throw new CommandError(
+      `--key would give every record the key ${JSON.stringify(key)}, but the first has a field of that name; to take ` +
+        "each key from that field, replace --key with --key-field; for one constant key, use --format envelopes",
+    );
   if (format !== undefined) return;
   const start = line.toString("utf8", 0, 400);
   if (/^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/.test(start))

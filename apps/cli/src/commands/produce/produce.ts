@@ -14,6 +14,7 @@ import { SupersededRecords } from "./superseded-records.ts";
 
 interface ProduceOptions extends CommonOptions, CsvInputOptions {
   readonly file?: string;
+  readonly keyField?: string;
   readonly raw?: boolean;
   readonly message?: string;
   readonly keyMessage?: string;
@@ -24,18 +25,20 @@ const FILE_CHUNK_BYTES = 256 * 1024;
 
 export async function produce(api: ClusterApi, topic: string, given: ProduceOptions): Promise<void> {
   checkOptions(given);
-  const options = given.format === "csv" && !given.raw ? await withOwnSchemas(api, topic, given) : given;
+  const isCsv = given.format === "csv";
+  const keyed = isCsv && given.keyField !== undefined ? { ...given, key: given.keyField } : given;
+  const options = isCsv && !given.raw ? await withOwnSchemas(api, topic, keyed) : keyed;
   checkCsvOptions(options);
   const { partition, raw, schema, message, keySchema: key_schema, keyMessage: key_message } = options;
-  const isCsv = options.format === "csv";
   const mergesPartitions = options.format === "envelopes" && options.keepPartition !== true;
   const superseded = mergesPartitions && (await isCompacted(api, topic)) ? new SupersededRecords() : undefined;
   // The other formats do not load the CSV reader.
   const reader = isCsv
     ? (await import("./csv-reader.ts")).csvReader(options)
     : lineReader({ ...options, ...(superseded && { superseded }) });
-  const csvQuery = isCsv && (schema ?? key_schema) !== undefined ? { key: options.key } : {};
-  const query = { partition, raw, schema, message, key_schema, key_message, ...csvQuery };
+  const csvKey = (schema ?? key_schema) === undefined ? {} : { key: options.key };
+  const keyQuery = isCsv ? csvKey : { key_field: options.keyField };
+  const query = { partition, raw, schema, message, key_schema, key_message, ...keyQuery };
   // Fails now, and not after the user has typed a record.
   await api.json("GET", "/session");
   const isTyped = !isFile(options.file) && process.stdin.isTTY;

@@ -6,9 +6,10 @@ import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
+import type { KeyOptions } from "../../body/record-keys.ts";
 import type { Condition } from "../conditions/write-condition.ts";
 import { durationMs } from "../../http/parse-date.ts";
-import { DURATION, querySchema } from "../../http/query.ts";
+import { DURATION, querySchema, rejectParameter } from "../../http/query.ts";
 import type { Acks, NewRecord, Producer } from "@vitrine/kafka-client";
 
 export const WriteQuery = querySchema({
@@ -28,6 +29,7 @@ export const WriteQuery = querySchema({
   key: Type.String({
     description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
   }),
+  key_field: Type.String({ description: "take each key from this top-level field or column of its value" }),
   follow_keys: Type.Boolean({
     description: "look up the partition of each key; by default for tombstones, and in a compacted topic",
   }),
@@ -88,11 +90,10 @@ export type ValuesQuery = Static<typeof ValuesQuery>;
 const TIMEOUT_MS_DEFAULT = 30_000;
 const TIMEOUT_MS_MAX = 120_000;
 
-export interface WriteOptions {
+export interface WriteOptions extends KeyOptions {
   readonly acks: Acks;
   readonly timeoutMs: number;
   readonly partition: number | null;
-  readonly key: Uint8Array | null;
   readonly delayMs: number;
   readonly writerName: string;
   /** Whether the caller has disconnected without a response. */
@@ -107,7 +108,8 @@ export function writeOptions(
   writerName = "",
   connection?: { readonly destroyed: boolean },
 ): WriteOptions {
-  const { acks = "all", timeout, partition = null, key } = query;
+  const { acks = "all", timeout, partition = null, key, key_field: keyField = null } = query;
+  if (key !== undefined && keyField !== null) rejectParameter("?key_field", "cannot be combined with key");
   return {
     acks: acks === "0" ? "0" : acks === "1" ? "1" : "all",
     timeoutMs:
@@ -116,6 +118,7 @@ export function writeOptions(
         : Math.min(TIMEOUT_MS_MAX, Math.max(1, durationMs(timeout) ?? TIMEOUT_MS_DEFAULT)),
     partition,
     key: key === undefined ? null : Buffer.from(key),
+    keyField,
     delayMs: query.delay_ms ?? 0,
     writerName,
     // With acks=0, the caller does not wait for the outcome, and will not retry.
