@@ -27,7 +27,7 @@ describeWith(findPython(), "the web analytics guide", ({ program }) => {
     await guide.run("CREATE TABLE");
     await guide.run("sendBeacon");
     await project.run("cp site/index.html site/blog.html");
-    project.write("site/dashboard.html", guide.block("watchTable", "html"));
+    project.write("site/dashboard.html", guide.block("tableStore", "html"));
     const server = guide.start("http.server");
     await waitFor(() => fetch(site, { method: "HEAD" }), { what: () => `the site: ${server.stderr()}` });
 
@@ -70,7 +70,7 @@ describeWith(findPython(), "the web analytics guide", ({ program }) => {
     await Promise.all([browse(), visitor.waitForURL("**/blog.html").then(() => guide.killLeader("VIEWS_PER_MINUTE"))]);
     await browse();
     await expectCounted();
-    expect(await dashboard.getByRole("alert", { includeHidden: true }).textContent()).toBe("");
+    await expect.poll(() => dashboard.getByRole("status", { includeHidden: true }).textContent(), POLL).toBe("");
     await guide.picture(dashboard, (page) => page.setViewportSize({ width: 680, height: 462 }));
 
     await visitor.goto(`${site}/dashboard.html#invalid`);

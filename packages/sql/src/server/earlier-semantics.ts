@@ -5,7 +5,7 @@ import { formatName } from "../language/names.ts";
 import { hasVariables } from "../language/variables.ts";
 import type { Notice } from "../queries/query-result.ts";
 
-/** Stored queries of release 0.6.0 have these, whose fixes do not apply. */
+/** Notice reasons of stored 0.6.0 queries. Their suggested fixes do not apply. */
 const RETIRED_REASONS = new Set([
   "nonstandard",
   "swapped_arguments",
