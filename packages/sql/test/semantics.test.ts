@@ -174,3 +174,21 @@ test("XE32 a pull query fails for a table's time in seconds, if it uses that col
   await untilLines(client, "SELECT n FROM t", ["1"]);
   expect(await client.failure("SELECT * FROM t")).toContain("looks like seconds");
 });
+
+test.each([
+  ["two streams", "b WITHIN 1 HOUR ON a.t = b.t", ["same"]],
+  ["a table's key", "by_time b ON a.t = b.t", ["same"]],
+  ["a table's other column", "by_id b ON a.id = b.id AND a.t = b.t", ["same", "spelled"]],
+])("XQ12 pull and persistent queries join times in text alike, with %s", SLOW, async (_, joined, expected) => {
+  const { client } = await startCluster();
+  await client.run(`CREATE STREAM a (id STRING KEY, t STRING, label STRING) ${on("a")}
+    CREATE STREAM b (t STRING) ${on("b")} INSERT INTO b VALUES ('2026-03-01T10:00:00Z');
+    CREATE TABLE by_time (t STRING PRIMARY KEY, id STRING) ${on("by_time")}
+    CREATE TABLE by_id (id STRING PRIMARY KEY, t STRING) ${on("by_id")}
+    INSERT INTO by_time VALUES ('2026-03-01T10:00:00Z', 'x'); INSERT INTO by_id VALUES ('x', '2026-03-01T10:00:00Z');
+    INSERT INTO a VALUES ('x', '2026-03-01T10:00:00Z', 'same'), ('x', '2026-03-01T12:00+02:00', 'spelled'),
+      ('x', '2026-03-01T11:00:00Z', 'later');
+    CREATE STREAM pairs AS SELECT * FROM a JOIN ${joined};`);
+  const pulled = await linesOf(client, `SELECT label FROM a JOIN ${joined}`);
+  expect([pulled, await linesOf(client, "SELECT a_label FROM pairs")]).toEqual([expected, expected]);
+});

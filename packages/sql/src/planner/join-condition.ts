@@ -56,8 +56,10 @@ function equalityOf(on: Expression, join: Join, position: number, scope: Scope):
     return [...new Set(sides)].join();
   };
   const sides = `${sidesOf(on.left)}=${sidesOf(on.right)}`;
-  if (sides === "left=right") return { left: on.left, right: on.right };
-  if (sides === "right=left") return { left: on.right, right: on.left };
+  // One that only filters the join has the rules of WHERE (XQ12), except in a plan of release 0.6.0.
+  const rules = on.isStrict && on;
+  if (sides === "left=right") return { ...rules, left: on.left, right: on.right };
+  if (sides === "right=left") return { ...rules, left: on.right, right: on.left };
   const aliases = scope.relations.map(({ alias }) => alias);
   throw new SqlError(
     `ON does not compare the two sides of the join; use only columns of ${listNames(aliases.slice(0, position))} on ` +

@@ -55,11 +55,8 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
     const times = [time, isEnrichment ? null : named(side, "ROWTIME")].filter((column) => column !== null);
     if (within !== null && (times.length < 2 || first.scan.kind === "table" || side.scan.kind === "table"))
       throw new SqlError("WITHIN applies only to a join of two streams; remove it", at);
-    const fullOn = withSameWindow(
-      isComma ? equalitiesOf(clause.where, builder, side).reduce(both, on) : on,
-      first,
-      side,
-    );
+    const written = isComma ? equalitiesOf(clause.where, builder, side).reduce(both, on) : on;
+    const fullOn = withSameWindow(within === null ? written : withExactKeys(written, builder, side), first, side);
     const changes =
       isEnrichment && time !== null && (type === "INNER" || type === "LEFT") ? changesOf(side, clause) : null;
     const primaryKey = changes && primaryKeyIn(matchOf(builder, changes, fullOn).keys, changes, builder.row.length);
@@ -91,6 +88,13 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
 }
 
 const both = (left: Expression, right: Expression): Expression => ({ kind: "binary", operator: "AND", left, right });
+
+/** A running join of streams partitions and finds its records by the bytes of their keys (XQ12). */
+function withExactKeys(on: Expression, builder: StepBuilder, right: Side): Expression {
+  return conjunctsOf(on)
+    .map((one): Expression => (matchOf(builder, right, one).keys.length > 0 ? { ...one, isExactText: true } : one))
+    .reduce(both);
+}
 
 /** The equalities of WHERE between the sources so far and the next one (XQ13). */
 function equalitiesOf(where: Expression | null, builder: StepBuilder, right: Side): Expression[] {
