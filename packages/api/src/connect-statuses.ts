@@ -37,6 +37,11 @@ export interface TopicWriter {
   readonly captured: CapturedTables | null;
 }
 
+interface Writers {
+  readonly byTopic: Map<string, TopicWriter[]>;
+  readonly byName: Map<string, TopicWriter>;
+}
+
 /** Matches by name, because Kafka does not record which topic the workers use. Returns at most one (PL5). */
 export function findStatusTopic(topics: readonly string[]): string[] {
   if (topics.includes("connect-status")) return ["connect-status"];
@@ -47,7 +52,7 @@ export function findStatusTopic(topics: readonly string[]): string[] {
 export class ConnectStatuses {
   readonly #entries = new Map<string, Entry>();
   /** Derived from the entries when it is needed, because every SQL query over change events asks for it. */
-  #writers: Map<string, TopicWriter[]> | null = null;
+  #writers: Writers | null = null;
   /** Records were dropped at the limit. */
   isTruncated = false;
 
@@ -73,7 +78,12 @@ export class ConnectStatuses {
 
   /** By topic. It includes the sinks that read a topic and report no lag, which only their groups reveal. */
   get writers(): ReadonlyMap<string, readonly TopicWriter[]> {
-    return (this.#writers ??= writersByTopic(this.#entries.values()));
+    return (this.#writers ??= writersOf(this.#entries.values())).byTopic;
+  }
+
+  /** It also includes the connectors that have not yet written to any topic. */
+  get writersByName(): ReadonlyMap<string, TopicWriter> {
+    return (this.#writers ??= writersOf(this.#entries.values())).byName;
   }
 
   connectors(groups: ReadonlySet<string>): ObservedConnector[] {
@@ -87,8 +97,8 @@ function haltOf({ state, retryError }: Status): NonNullable<TopicWriter["halt"]>
   return retryError === null ? null : "RETRYING";
 }
 
-function writersByTopic(all: Iterable<Entry>): Map<string, TopicWriter[]> {
-  const writers = new Map<string, TopicWriter[]>();
+function writersOf(all: Iterable<Entry>): Writers {
+  const { byTopic, byName }: Writers = { byTopic: new Map(), byName: new Map() };
   for (const [name, entries] of Map.groupBy(all, ({ connector }) => connector)) {
     const statuses = entries.filter((entry) => "state" in entry).toSorted((a, b) => a.sinceMs - b.sinceMs);
     // Connect records the topics that a sink reads in the same way. Those of a deleted connector can outlast it.
@@ -101,9 +111,10 @@ function writersByTopic(all: Iterable<Entry>): Map<string, TopicWriter[]> {
       topics: entries.flatMap((entry) => ("topic" in entry ? entry.topic : [])),
       captured: statuses.find(({ captured }) => captured !== null)?.captured ?? null,
     };
-    for (const topic of writer.topics) writers.set(topic, [...(writers.get(topic) ?? []), writer]);
+    byName.set(name, writer);
+    for (const topic of writer.topics) byTopic.set(topic, [...(byTopic.get(topic) ?? []), writer]);
   }
-  return writers;
+  return { byTopic, byName };
 }
 
 function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySet<string>): ObservedConnector | null {

@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 import { skipWaits } from "../../connect/test/skipped-waits.ts";
 import { totalsOfQuery } from "../src/rebuild/offsets.ts";
 import { linesOf, startCluster, untilLines, untilRebuilt } from "./rebuild-harness.ts";
-import { until } from "./service-harness.ts";
+import { startService, until } from "./service-harness.ts";
 
 skipWaits();
 
@@ -135,6 +135,51 @@ test("XD17 rows from before an empty snapshot, or of a dropped table, are an err
   await shop.report([["public.other", null]]);
   await shop.follow(await shop.untilError("no longer captures public.t"));
   expect(await shop.client.sourceNames()).toEqual([]);
+});
+
+test("XD16 a deleted connector is an error, until it returns, another takes over or the query ends", async () => {
+  const shop = await startShop();
+  const { client, cluster, engine } = shop;
+  const producer = new Producer(engine);
+  const remove = async (...keys: string[]) => {
+    for (const key of keys) await producer.produce({ topic: "connect-status", key, value: null });
+  };
+  const run = (name: string) =>
+    cluster.write("connect-status", [{ key: `status-connector-${name}`, value: { state: "RUNNING" } }]);
+  const use = (name: string) =>
+    cluster.write("connect-status", [{ key: `status-topic-${TOPIC}:connector-${name}`, value: {} }]);
+  await shop.send("c", row(1));
+  // A sink that runs must not hide the deletion.
+  await shop.admin.alterOffsets("connect-archive", [
+    { topic: TOPIC, partition: 0, offset: 0, leaderEpoch: -1, metadata: "" },
+  ]);
+  for (const name of ["archive", "shop"]) for (const write of [run, use]) await write(name);
+  await client.run(`${CREATE} CREATE TABLE copy AS SELECT * FROM t`);
+  await shop.untilExact(["1 10"], "copy");
+  await remove("status-connector-shop", `status-topic-${TOPIC}:connector-shop`);
+  await shop.untilError("connector shop was deleted", "copy");
+
+  // Compaction removes the tombstones, so a later server finds no trace of the connector.
+  await shop.admin.deleteRecords({ topic: "connect-status", partition: 0 }, 6);
+  await client.run(`${CREATE.replace("CREATE", "CREATE OR REPLACE")} REBUILD t`);
+  await untilRebuilt(client);
+  const later = startService(engine, "rebuild");
+  await until(async () => expect(await later.client.failure("SELECT * FROM t")).toContain("shop was deleted"));
+  await later.service.close();
+
+  // Connect lists a topic only after its next record.
+  await cluster.write("connect-status", [{ key: "status-connector-shop", value: { state: "FAILED" } }]);
+  await until(async () => expect(await client.failure("SELECT * FROM t")).toMatch(/connector shop.*fail/i));
+  await run("shop");
+  await shop.untilExact(["1 10"]);
+  await remove("status-connector-shop");
+  await shop.untilError("was deleted");
+  await run("successor");
+  await use("successor");
+  await shop.untilExact(["1 10"]);
+  await remove("status-connector-successor");
+  await shop.follow(await shop.untilError("was deleted"));
+  await shop.untilExact(["1 10"]);
 });
 
 test("XD23 the table follows added, dropped, renamed and widened columns", async () => {

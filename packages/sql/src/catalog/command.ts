@@ -24,6 +24,8 @@ export interface QueryDefinition {
   readonly sourceTopicIds?: readonly (readonly [topic: string, id: string])[];
   /** The partition count of the result topic, if the query's statement has created it (XP38). */
   readonly resultPartitions?: number;
+  /** The connector that wrote its change events when it was last created, replaced or rebuilt (XD16). */
+  readonly connector?: string;
   /** The session's overrides, and the defaults that were chosen for this query (XC22). */
   readonly properties: PropertyList;
   /** The names of those defaults. */
@@ -136,6 +138,7 @@ const isQuery = shape({
   createsSink: isBoolean,
   latestTopics: isStrings,
   sourceTopicIds: (ids) => ids === undefined || listOf(isStrings)(ids),
+  connector: (name) => name === undefined || isString(name),
   resultPartitions: (count) => count === undefined || Number.isSafeInteger(count),
   properties: listOf(isStrings),
   defaulted: (names) => names === undefined || isStrings(names),

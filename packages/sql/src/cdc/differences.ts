@@ -1,5 +1,6 @@
 /** Words why a table may differ from its source, each time with a fix that ends that (XD10, XD11, XD16, XD17). */
 import type { TopicWriter } from "@vitrine/api/connect-statuses";
+import type { QueryDefinition } from "../catalog/command.ts";
 import { formatName, formatString } from "../language/names.ts";
 import { formatType } from "../language/types.ts";
 import type { StepOf } from "../planner/plan.ts";
@@ -144,4 +145,11 @@ export function differenceInConnectors(
   // Another connector may have taken the table over.
   const causes = connectors.filter(({ halt }) => halt === null).map(leftoverIn);
   return causes.includes(null) ? null : (causes[0] ?? null);
+}
+
+export function deletedConnector({ id, plan: { sink }, connector }: QueryDefinition): string {
+  return (
+    `Table ${formatName(sink.name)} does not follow its source, because connector ${connector} was deleted. Create ` +
+    `the connector again, or run \`TERMINATE ${id};\` to keep the rows as they are.`
+  );
 }

@@ -24,6 +24,7 @@ import { defineQuery } from "../server/prepare-create.ts";
 import { planSettingsOf } from "../server/properties.ts";
 import { createApplication } from "../server/query-application.ts";
 import { withDefaults } from "../server/query-defaults.ts";
+import { withConnector } from "../server/source-connectors.ts";
 import type { StatementContext } from "../server/statement-context.ts";
 import { requireGraceIfFinal } from "../topology/grace.ts";
 import { plannedLimits } from "./settings.ts";
@@ -47,11 +48,13 @@ export async function replan(
     if (select !== null)
       throw new SqlError(`${formatName(old.plan.sink.name)} has an ENVELOPE instead of a query; remove AS SELECT`, at);
     requireAccess(context.session.caller, accessOfPlan(old.plan), at);
-    if (old.plan.isStrict) return { sql: query.sql, definition: withKeptPlan(old, context) };
+    const current = await withConnector(old, old, context);
+    if (old.plan.isStrict) return { sql: query.sql, definition: withKeptPlan(current, context) };
     const replacement = parseReplacement(old.plan.root, context);
     const statement = { ...replacement, name: { ...replacement.name, at } };
     const { plan } = await planChangeTable(statement, context.state.sources.get(old.plan.sink.name), context, true);
-    return { sql: query.sql, definition: withKeptPlan({ ...old, plan: withCurrentRules(plan, old.plan) }, context) };
+    const renewed = { ...current, plan: withCurrentRules(plan, old.plan) };
+    return { sql: query.sql, definition: withKeptPlan(renewed, context) };
   }
   const purpose = isTarget ? "rebuild" : "rebuild of dependent";
   const tokens = tokenize(query.sql);

@@ -33,6 +33,7 @@ import { planSettingsOf } from "./properties.ts";
 import { createApplication, newApplicationId } from "./query-application.ts";
 import { cacheDefaultsFor, timeDefaultsFor, withDefaults } from "./query-defaults.ts";
 import { checkHasRegistry, readSchemas } from "./schemas.ts";
+import { withConnector } from "./source-connectors.ts";
 import { type Draft, findSource, type Prepared, requireSource, type StatementContext } from "./statement-context.ts";
 import { checkWritable, planTopic } from "./topics.ts";
 import { inputTopicsOf } from "./upstream-queries.ts";
@@ -128,16 +129,9 @@ async function prepareChangeTable(
   const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
   const replaced = context.state.queryThatCreated(name);
   const id = replaced?.definition.id ?? unusedId(`CDC_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
-  return {
-    ...draftQuery(
-      { id, plan, createsSink: true, resultPartitions: newTopic?.partitions },
-      replaced,
-      statement,
-      context,
-    ),
-    newTopic,
-    warnings,
-  };
+  const planned = { id, plan, createsSink: true, resultPartitions: newTopic?.partitions };
+  const query = await withConnector(defineQuery(planned, replaced, statement, context), replaced?.definition, context);
+  return { change: { kind: "query", query }, newTopic, warnings };
 }
 
 export async function prepareAlter(statement: StatementOf<"alter">, context: StatementContext): Promise<Draft> {
