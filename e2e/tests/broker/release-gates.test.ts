@@ -45,6 +45,7 @@ const UNGATED = new Map<string, string>([
   ["sql-field dividesUndeclared", "it only caused a notice"],
   ["sql-property sql.semantics", "a stored plan has its semantics, and the property is still accepted"],
   ["sql-field connector", "an older server ignores it, and does not notice that the connector is deleted"],
+  ["sql-field isDecimal", "only pull and push queries have it, and their plans are not stored"],
   ["sql-field resultPartitions", "an older server ignores it, and trusts every topic"],
   ["sql-field sourcePartitionCounts", "an older server works without it, as for the queries of 0.5.0"],
   [

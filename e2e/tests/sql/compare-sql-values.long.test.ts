@@ -73,7 +73,7 @@ const CASES: readonly fc.Arbitrary<Case>[] = [
   decimal.map((value) => [`truncate ${value}`, evaluate(`CAST(${value} AS BIGINT)`)]),
   double.map((value) => [`double ${exactText(value)}`, formatDouble(value)]),
   fc.array(double, { minLength: 1 }).map((values) => {
-    const summation = summationFor(DOUBLE);
+    const summation = summationFor(DOUBLE, false);
     const state = values.reduce((sum, value) => summation.add(sum, value, 1), summation.initial());
     return [`sum ${values.join(" ")}`, formatDouble(summation.approximate(state))];
   }),

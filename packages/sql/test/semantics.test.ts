@@ -167,6 +167,23 @@ test("XE39 XQ8 a query over an undeclared topic does not depend on what its samp
   expect(await client.failure("SELECT SUM(n) FROM sales")).toMatch(/^badStatement: .* offset 201 .*CREATE STREAM/);
 });
 
+test("XE43 the fractions of an undeclared topic are computed as decimals", SLOW, async () => {
+  const { client, engine } = await startCluster();
+  await new Admin(engine).ensureTopic({ name: "sales", partitions: 1, replicationFactor: 1, configs: {} });
+  const values = ['{"price":1.15,"fee":0.1,"amount":3.45}', '{"price":7.35,"fee":0.2,"amount":22.05}'];
+  await new Producer(engine).produceAll(values.map((value) => ({ topic: "sales", value })));
+  await client.run(`${EARLIEST} CREATE STREAM declared (price DOUBLE, fee DOUBLE) ${on("sales")}`);
+  for (const ending of ["LIMIT 1", "EMIT CHANGES LIMIT 1"]) {
+    const cents = "FLOOR(price * 100)";
+    expect(await client.rows(`SELECT ${cents}, amount = 3 * price FROM sales ${ending}`)).toEqual([[115, true]]);
+    expect(await client.rows(`SELECT ${cents} FROM declared ${ending}`)).toEqual([[114]]);
+  }
+  const totals = "SELECT SUM(fee), AVG(fee) FROM sales GROUP BY fee > 0 HAVING COUNT(*) = 2";
+  for (const ending of ["", "EMIT CHANGES LIMIT 1"])
+    expect(await client.rows(`${totals} ${ending}`)).toEqual([[0.3, 0.15]]);
+  expect(await client.rows("SELECT SUM(f) - 0.1 FROM (SELECT fee AS f FROM sales) s")).toEqual([[0.2]]);
+});
+
 test("XE32 a pull query fails for a table's time in seconds, if it uses that column", SLOW, async () => {
   const { client, engine } = await startCluster();
   await client.run(`CREATE TABLE t (k STRING PRIMARY KEY, n INT, at TIMESTAMP) ${on("t")}`);

@@ -19,6 +19,7 @@ import { checkLength } from "../values/limits.ts";
 import { failingOnNumericError } from "../values/query-failure.ts";
 import { COMPUTED_DURATION, DURATION } from "../values/time.ts";
 import { isTimeText } from "../values/time-text.ts";
+import { WRITTEN_OPERATIONS } from "../values/written-numbers.ts";
 import { asTimestamp, cast, describeOperand, isTimeType } from "./coercion.ts";
 import { type Compiled, constantOf, derive, deriveBinary, deriveUnary } from "./compiled.ts";
 import { checkingEpochUnits } from "./epoch-units.ts";
@@ -81,7 +82,7 @@ export function compileArithmetic(
   operator: ArithmeticOperator,
   left: Compiled,
   right: Compiled,
-  { at, isStrict, hasTime: subtractsTime }: Expression,
+  { at, isStrict, isDecimal, hasTime: subtractsTime }: Expression,
 ): Compiled {
   const operationOf = <T extends Long | Big>({ [operator]: plain }: Operations<T>): ((a: T, b: T) => T) => {
     const apply = subtractsTime ? checkingEpochUnits(plain, "difference") : plain;
@@ -111,8 +112,10 @@ export function compileArithmetic(
   const durations = [left, right].filter((one) => one.type === DURATION || one.type === COMPUTED_DURATION);
   const long = durations.length === ("+-".includes(operator) ? 2 : 1) ? COMPUTED_DURATION : BIGINT;
   if (type.kind === "BIGINT") return deriveBinary(long, left, right, operationOf(BIGINT_OPERATIONS));
-  if (type.kind === "DOUBLE")
-    return deriveBinary(type, cast(left, type), cast(right, type), operationOf(DOUBLE_OPERATIONS));
+  if (type.kind === "DOUBLE") {
+    const operation = operationOf(isDecimal ? WRITTEN_OPERATIONS : DOUBLE_OPERATIONS);
+    return deriveBinary(type, cast(left, type), cast(right, type), operation);
+  }
   const leftType = asDecimalType(left.type);
   const rightType = asDecimalType(right.type);
   const result = decimalResultType(operator, leftType, rightType);

@@ -167,13 +167,14 @@ function implement<O extends Overload<unknown>>(
   args: readonly Compiled[],
   bindings: Bindings,
   at: Position | undefined,
-  { isStandard, isStrict, isDistinct, spelling }: CallRules,
+  { isStandard, isStrict, isDecimal, isDistinct, spelling }: CallRules,
 ): Pick<Resolved<O>, "type" | "implementation"> {
   const call: Call = {
     types: args.map(({ type }) => type),
     constants: args.map(({ constant }) => constant),
     isStandard: isStandard === true,
     isStrict: isStrict === true,
+    isDecimal: isDecimal === true,
     isDistinct: isDistinct === true,
     spelling,
   };

@@ -11,6 +11,7 @@ export interface Call {
   /** See `Rules`. Only the call of an older stored plan lacks these two. */
   readonly isStandard: boolean;
   readonly isStrict: boolean;
+  readonly isDecimal: boolean;
   readonly isDistinct: boolean;
   readonly spelling: string | undefined;
 }

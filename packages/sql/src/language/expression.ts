@@ -15,12 +15,14 @@ export const UNIT_MS = {
 } as const;
 export type TimeUnit = keyof typeof UNIT_MS;
 
-/** Every new query has both. A stored plan keeps what it was planned with (XE40). */
+/** Every new query has the first two. A stored plan keeps what it was planned with (XE40). */
 export interface Semantics {
   /** Standard SQL's NULL, aggregates and string functions, instead of ksqlDB's (XE29, XE30). Plan version 4. */
   readonly isStandard?: true;
   /** Also its rounding, casts and NULL group, and the query fails if its result would be wrong (XE37). Version 5. */
   readonly isStrict?: true;
+  /** The query reads an undeclared topic, whose fractions it computes as decimals (XE43). It is never stored. */
+  readonly isDecimal?: true;
 }
 
 /** How a node is evaluated. */

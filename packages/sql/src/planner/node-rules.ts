@@ -19,12 +19,13 @@ interface Columns {
 export const CURRENT_SEMANTICS: Semantics = { isStandard: true, isStrict: true };
 
 /** Those of a node, a call or a plan, without its other fields. */
-export function semanticsOf({ isStandard, isStrict }: Semantics): Semantics {
-  return { ...(isStandard && { isStandard }), ...(isStrict && { isStrict }) };
+export function semanticsOf({ isStandard, isStrict, isDecimal }: Semantics): Semantics {
+  return { ...(isStandard && { isStandard }), ...(isStrict && { isStrict }), ...(isDecimal && { isDecimal }) };
 }
 
-export function semanticsIn({ semantics = CURRENT_SEMANTICS }: Pick<Catalog, "semantics">): Semantics {
-  return semantics;
+export function semanticsIn(catalog: Pick<Catalog, "semantics" | "inferred">): Semantics {
+  const { semantics = CURRENT_SEMANTICS, inferred } = catalog;
+  return inferred === undefined || inferred.size === 0 ? semantics : { ...semantics, isDecimal: true };
 }
 
 const HAS_RULES: ReadonlySet<Expression["kind"]> = new Set(["binary", "between", "in", "like", "case", "cast", "call"]);

@@ -2,6 +2,7 @@
 import { BIGINT, NULL, type SqlType, structType } from "../../language/types.ts";
 import { COMPUTED_DURATION, DURATION } from "../../values/time.ts";
 import type { Row, Value } from "../../values/value.ts";
+import { WRITTEN_OPERATIONS } from "../../values/written-numbers.ts";
 import type { Accumulator, AggregateFunction, Call } from "../definition.ts";
 import { summationFor } from "./summation.ts";
 
@@ -17,8 +18,8 @@ const COUNTER: Accumulator = {
   result: (count) => count,
 };
 
-function sumOf(type: SqlType, isList: boolean): Accumulator {
-  const summation = summationFor(type);
+function sumOf({ isDecimal }: Call, type: SqlType, isList: boolean): Accumulator {
+  const summation = summationFor(type, isDecimal);
   const addValue = (state: Value, value: Value, sign: 1 | -1): Value =>
     value === null ? state : summation.add(state, value, sign);
   const addList = (state: Value, items: Value, sign: 1 | -1): Value => {
@@ -60,8 +61,9 @@ function nullIfEmpty({ isStandard }: Call, inner: Accumulator): Accumulator {
 
 type CountedSum = [sum: Value, count: number];
 
-function averageOf({ types: [type = NULL], isStandard }: Call): Accumulator {
-  const summation = summationFor(type);
+function averageOf({ types: [type = NULL], isStandard, isDecimal }: Call): Accumulator {
+  const summation = summationFor(type, isDecimal);
+  const divide = isDecimal ? WRITTEN_OPERATIONS["/"] : (sum: number, count: number) => sum / count;
   const ifEmpty = isStandard ? null : 0;
   const update = (state: CountedSum, value: Value, sign: 1 | -1): Value => {
     if (value === null) return state;
@@ -78,7 +80,7 @@ function averageOf({ types: [type = NULL], isStandard }: Call): Accumulator {
     add: (state: CountedSum, args) => update(state, args[0] ?? null, 1),
     subtract: (state: CountedSum, args) => update(state, args[0] ?? null, -1),
     merge: (first: CountedSum, second: CountedSum) => [summation.merge(first[0], second[0]), first[1] + second[1]],
-    result: (state: CountedSum) => (state[1] > 0 ? summation.approximate(state[0]) / state[1] : ifEmpty),
+    result: (state: CountedSum) => (state[1] > 0 ? divide(summation.approximate(state[0]), state[1]) : ifEmpty),
   };
 }
 
@@ -105,7 +107,7 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
     overloads: NUMERIC_TYPES.map((name) => ({
       parameters: `value ${name}`,
       returns: name === "BIGINT" ? { text: name, of: longSumType } : name,
-      implement: (call, type) => nullIfEmpty(call, sumOf(type, false)),
+      implement: (call, type) => nullIfEmpty(call, sumOf(call, type, false)),
     })),
   },
   {
@@ -116,7 +118,7 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
     overloads: NUMERIC_TYPES.map((name) => ({
       parameters: `items ARRAY<${name}>`,
       returns: { text: name, of: itemType },
-      implement: (_call, type) => sumOf(type, true),
+      implement: (call, type) => sumOf(call, type, true),
     })),
   },
   {

@@ -4,6 +4,7 @@ import { BIGINT, decimalType, type SqlType, structType } from "../../language/ty
 import { type Long, toInteger, toLong } from "../../values/bigint.ts";
 import { type DecimalType, decimalToDouble, fitDecimal } from "../../values/decimal.ts";
 import type { Value } from "../../values/value.ts";
+import { unitsOf } from "../../values/written-numbers.ts";
 import { addExpansion, addTerm, type Expansion, EXPANSION_TYPE, roundExpansion } from "./expansion.ts";
 
 export interface Summation {
@@ -122,8 +123,37 @@ const DOUBLE_SUMMATION: Summation = {
   approximate: doubleTotal,
 };
 
-export function summationFor(type: SqlType): Summation {
+const MILLIONTHS = integerSummation(toLong);
+const MILLION = 1e6;
+
+type WrittenState = [millionths: Value, others: Value];
+
+const writtenTotal = ([millionths, others]: WrittenState) =>
+  Number(`${exactTotal(millionths as IntegerState)}e-6`) + DOUBLE_SUMMATION.approximate(others);
+
+/** XE43. Numbers with up to six decimal places are summed as integers, so 0.1 and 0.2 give 0.3. */
+export const WRITTEN_SUMMATION: Summation = {
+  stateType: structType([
+    { name: "MILLIONTHS", type: MILLIONTHS.stateType },
+    { name: "OTHERS", type: DOUBLE_SUMMATION.stateType },
+  ]),
+  initial: () => [MILLIONTHS.initial(), DOUBLE_SUMMATION.initial()],
+  add(state: WrittenState, value: number, sign) {
+    const millionths = unitsOf(value, MILLION);
+    if (Number.isNaN(millionths)) state[1] = DOUBLE_SUMMATION.add(state[1], value, sign);
+    else state[0] = MILLIONTHS.add(state[0], millionths, sign);
+    return state;
+  },
+  merge: (first: WrittenState, second: WrittenState) => [
+    MILLIONTHS.merge(first[0], second[0]),
+    DOUBLE_SUMMATION.merge(first[1], second[1]),
+  ],
+  total: writtenTotal,
+  approximate: writtenTotal,
+};
+
+export function summationFor(type: SqlType, isDecimal: boolean): Summation {
   if (type.kind === "DECIMAL") return decimalSummation(type);
-  if (type.kind === "DOUBLE") return DOUBLE_SUMMATION;
+  if (type.kind === "DOUBLE") return isDecimal ? WRITTEN_SUMMATION : DOUBLE_SUMMATION;
   return integerSummation(type.kind === "INTEGER" ? toInteger : toLong);
 }
