@@ -145,6 +145,8 @@ test("jobs in every state are shown with their markup as text, and a dead job is
   await expect(page.getByTestId("dead-drawer")).toBeHidden();
 
   await page.getByTestId("redrive").press("Enter");
+  // A dialog confirms nothing until it has read the current count, and Playwright's `press` does not wait for that.
+  await expect(page.getByTestId("redrive-confirm")).toBeEnabled();
   await page.getByLabel("Maximum number of jobs").press("Enter");
   await expect(page.getByTestId("redrive-dialog")).toBeHidden();
   await expectCounts(page, { dead: 0, waiting: 5 });
