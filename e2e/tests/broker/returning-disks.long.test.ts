@@ -1,5 +1,5 @@
 /** Directories that return older or damaged: nothing is lost while a replica has it, and every loss is a problem. */
-import { cpSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ProblemList } from "@vitrine/api";
@@ -61,14 +61,24 @@ test("M152 M141 a leader from a snapshot gets its replicated records back, and i
 });
 
 test("M140 PB22 a sole broker's lost WAL is a problem across restarts, until it is dismissed", async () => {
-  const { dataDir, node } = directories();
+  const { dataDir, node, copy } = directories();
   const start = () => startCluster({ dataDir, args: ["--brokers", "1"] });
+  {
+    await using cluster = await start();
+    await createTopic(cluster, "invoices");
+    await untilLeader(cluster, "invoices");
+  }
+  const [file, ...others] = globSync(join(node, "data-delete*.db"));
+  expect(others).toEqual([]);
+  cpSync(file!, copy);
   {
     await using cluster = await start();
     await produce(cluster, "invoices", "first");
     await cluster.control("/brokers/1/kill");
   }
-  for (const name of readdirSync(node)) if (/^data-delete.*-wal$/.test(name)) rmSync(join(node, name));
+  // The copy undoes any checkpoint that an idle broker ran before the kill, so the record is only in the WAL.
+  cpSync(copy, file!);
+  rmSync(`${file}-wal`);
   {
     await using cluster = await start();
     await untilLoss(cluster);
