@@ -52,7 +52,12 @@ test("M152 M141 a leader from a snapshot gets its replicated records back, and i
     await produce(cluster, "contracts", "next");
     await expect.poll(() => valuesOf(cluster, "contracts")).toEqual(["draft", "signed", "next"]);
     await produce(cluster, "notes", "lost");
-    expect(await lossesOf(cluster)).toEqual([]);
+    // If a peer was a witness, M157 already suspects the sole replica. The next start must report it again.
+    for (const { id, losses } of await lossesOf(cluster)) {
+      expect(losses).toMatchObject([{ topic: "notes", first_offset: 1, state: "possible" }]);
+      expect(await vitrine.run(["dismiss", id, "--data-dir", dataDir])).toMatchObject({ code: 0 });
+    }
+    await expect.poll(() => lossesOf(cluster)).toEqual([]);
   }
   rollBack();
   await using cluster = await startCluster({ dataDir });
