@@ -5,6 +5,8 @@ import { withoutIds, withoutNumbers } from "../../fixtures/manual/printed-output
 import { Guide } from "./guide.ts";
 
 const BLOCK_END = "--- end of block ---\n";
+/** `vitrine wait` prints these only if the cluster is not yet in sync, so the pages do not show them. */
+const WAIT_PROGRESS = /^vitrine: waiting: .*\n/gm;
 /** A terminal shows both output streams, and curl draws no progress meter on one. */
 const LIKE_A_TERMINAL = 'exec 2>&1\ncurl() { command curl -sS "$@"; }\n';
 
@@ -21,7 +23,8 @@ async function follow(page: string): Promise<(text: string) => string> {
   const blocks = codeBlocks(`${page}.md`);
   const steps = blocks.flatMap(({ language, code }, at) => (language === "sh" ? { code, next: blocks[at + 1] } : []));
   const script = steps.map(({ code }) => `${interrupted(guide.localized(code))}printf %s '${BLOCK_END}'\n`).join("");
-  const outputs = (await guide.project.run(LIKE_A_TERMINAL + script)).stdout.split(BLOCK_END);
+  const { stdout } = await guide.project.run(LIKE_A_TERMINAL + script);
+  const outputs = stdout.replaceAll(WAIT_PROGRESS, "").split(BLOCK_END);
   for (const [at, { code, next }] of steps.entries()) {
     if (next === undefined || next.language === "sh") continue;
     const comparable = next.language === "console" ? withoutNumbers : withoutIds;
