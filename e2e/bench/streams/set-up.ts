@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { buildLibrary } from "@vitrine/app-vitrine/build-library";
+import { buildRe2js } from "@vitrine/app-vitrine/shared-re2js";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { ROOT } from "../../tools/run-command.ts";
 import { BenchCluster } from "./bench-cluster.ts";
@@ -29,6 +30,7 @@ export async function setUp(running: AsyncDisposableStack) {
   const cluster = await BenchCluster.connect(server);
   running.defer(() => cluster.close());
   await buildLibrary(LIBRARY_DIR, "streams");
+  await buildRe2js(LIBRARY_DIR, {});
   // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
   const program = join(dir, "application.mjs");
   writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));
